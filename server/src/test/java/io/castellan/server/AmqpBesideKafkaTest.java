@@ -1,6 +1,5 @@
 package io.castellan.server;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +11,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.HttpURLConnection;
@@ -59,13 +59,13 @@ class AmqpBesideKafkaTest {
       Files.move(logs, directory.resolve("gone"));
       Files.writeString(logs, "no directory");
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1)));
-      await("the broker to stop", () -> node.broker() == null && !before.isOpen());
+      Await.strictly("the broker to stop", () -> node.broker() == null && !before.isOpen());
       admin.close(Duration.ZERO);
       assertEquals(503, readiness());
 
       Files.delete(logs);
       Files.move(directory.resolve("gone"), logs);
-      await("the node to be ready", () -> readiness() == 200);
+      Await.strictly("the node to be ready", () -> readiness() == 200);
       try (Connection after = connect()) {
         assertArrayEquals(BODY, after.createChannel().basicGet("jobs", true).getBody());
       }

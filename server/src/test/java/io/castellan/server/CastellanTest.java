@@ -9,12 +9,14 @@ import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.startup.ConfigCheckCommand;
 import io.castellan.server.startup.ServerCommandLineOptions;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -366,14 +368,15 @@ class CastellanTest {
     awaitLine(castellan, output, "Castellan is ready");
   }
 
-  private static void awaitLine(Process castellan, Path output, String text)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-    while (!lines(output).toString().contains(text)) {
-      assertTrue(castellan.isAlive(), () -> lines(output).toString());
-      assertTrue(System.nanoTime() < deadline, () -> lines(output).toString());
-      castellan.waitFor(50, TimeUnit.MILLISECONDS);
-    }
+  private static void awaitLine(Process castellan, Path output, String text) {
+    Await.eventually(
+        text,
+        Duration.ofSeconds(TIMEOUT_SECONDS),
+        () ->
+            assertTrue(
+                !castellan.isAlive() || lines(output).toString().contains(text),
+                () -> lines(output).toString()));
+    assertTrue(lines(output).toString().contains(text), () -> lines(output).toString());
   }
 
   /** Starts a process that runs both ZooKeeper and a broker. */

@@ -3,6 +3,7 @@ package io.castellan.server;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.console.WebConsoleTestClient;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
@@ -28,8 +29,7 @@ class ControllerConsoleTest {
       String session =
           console.api("/zookeeper/ephemerals?search=/brokers/ids/1").findValue("session").asText();
       assertFalse(console.get("/zookeeper/sessions").expectText(session).body().contains("Znodes"));
-      WebConsoleTestClient.await(
-          () -> console.get("/zookeeper/watches").body().contains("/controller"));
+      Await.strictly(() -> console.get("/zookeeper/watches").body().contains("/controller"));
       console.get("/api/v1/zookeeper/znodes").expect(404);
     }
   }

@@ -1,6 +1,5 @@
 package io.castellan.server;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -81,7 +81,8 @@ class ControllerListenerConfigTest {
         set(brokers, 2, TRUST, both);
         set(admin, 1, TRUST, both);
         set(admin, 1, KEYS, renewed);
-        await("the new certificate", () -> presented(cluster).equals(certificate(renewed)));
+        Await.strictly(
+            "the new certificate", () -> presented(cluster).equals(certificate(renewed)));
       }
       Files.delete(first);
       cluster.stop(1);
@@ -108,15 +109,17 @@ class ControllerListenerConfigTest {
         int active = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
         int standby = 3 - active;
         set(admin, standby, KEYS, second);
-        await("the new path", () -> presented(cluster, standby).equals(certificate(renewed)));
+        Await.strictly(
+            "the new path", () -> presented(cluster, standby).equals(certificate(renewed)));
         assertEquals(certificate(old), presented(cluster, active));
 
         Files.copy(old, second, StandardCopyOption.REPLACE_EXISTING);
         set(admin, standby, KEYS, second); // This is how Apache Kafka is told to reload.
-        await("the same path", () -> presented(cluster, standby).equals(certificate(old)));
+        Await.strictly("the same path", () -> presented(cluster, standby).equals(certificate(old)));
 
         Files.copy(renewed, first, StandardCopyOption.REPLACE_EXISTING);
-        await("the static path", () -> presented(cluster, active).equals(certificate(renewed)));
+        Await.strictly(
+            "the static path", () -> presented(cluster, active).equals(certificate(renewed)));
       }
     }
   }
@@ -183,7 +186,7 @@ class ControllerListenerConfigTest {
         assertRefused(admin, 1, PREFIX + "max.connections", 0, "max.connections");
         set(admin, 1, "max.connections.per.ip.overrides", "127.0.0.1:0");
       }
-      await(
+      Await.strictly(
           "the change to apply",
           () -> {
             try {

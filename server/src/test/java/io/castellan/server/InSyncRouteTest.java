@@ -2,6 +2,7 @@ package io.castellan.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -10,8 +11,6 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -65,9 +64,7 @@ class InSyncRouteTest {
         assertEquals("503 not in sync: the broker is not back in the ISR of t-0\n", get("in-sync"));
 
         setRate(admin, Integer.MAX_VALUE);
-        while (!get("in-sync").equals("200 in sync\n")) {
-          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
-        }
+        Await.strictly("the broker to be in sync", () -> get("in-sync").equals("200 in sync\n"));
       }
     }
   }

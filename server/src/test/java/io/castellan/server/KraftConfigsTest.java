@@ -1,6 +1,5 @@
 package io.castellan.server;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -13,6 +12,7 @@ import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.kraft.image.EntityConfigs;
 import io.castellan.server.kafka.kraft.image.MetadataReplay;
 import io.castellan.server.kafka.zk.data.ConfigPaths;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -145,7 +145,7 @@ final class KraftConfigsTest {
 
     set(BROKER, Map.of("advertised.listeners", listeners.replace("127.0.0.1", "localhost")));
     assertFalse(stored("brokers/1").containsKey("advertised.listeners"));
-    await(
+    Await.strictly(
         "the new address",
         () ->
             admin.describeCluster().nodes().get().stream()
@@ -159,7 +159,7 @@ final class KraftConfigsTest {
     append("topics/t", Map.of("segment.bytes", "4096"));
     append("brokers/1", Map.of("listeners", listeners, PROTOCOLS, WITH_OUTSIDE));
     cluster.start(1);
-    await(
+    Await.strictly(
         "the repair",
         () -> stored("topics/t").equals(SMALL) && stored("brokers/1").equals(completeListeners()));
     assertSmallSegments();
@@ -278,7 +278,7 @@ final class KraftConfigsTest {
     cluster.stop(1);
     cluster.start(1);
 
-    await(
+    Await.strictly(
         "the users",
         () -> Set.copyOf(names).equals(admin.describeUserScramCredentials().all().get().keySet()));
     assertEquals(quotas, admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get());
@@ -305,7 +305,7 @@ final class KraftConfigsTest {
 
   private void awaitOutside() throws Exception {
     try (Admin outside = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + outsidePort))) {
-      await(
+      Await.strictly(
           "the listener",
           () ->
               outside.describeCluster().nodes().get().stream()

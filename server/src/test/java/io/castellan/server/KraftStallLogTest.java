@@ -1,9 +1,8 @@
 package io.castellan.server;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
-
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +43,7 @@ class KraftStallLogTest {
       }
       for (String expected :
           List.of("Reassignment is waiting.*t-0]", "Partitions have no leader.*t-1]")) {
-        await(
+        Await.strictly(
             expected,
             () ->
                 lines.containing("waitingFor=[2] liveBrokers=[1] count=1").stream()

@@ -1,7 +1,6 @@
 package io.castellan.server;
 
 import static io.castellan.server.KraftTestCluster.COMBINED;
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -11,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -143,7 +143,7 @@ class LostLogsTest {
       produce(cluster, "a", "b", "c");
       cluster.start(2);
       String segment = "orders-0/00000000000000000000.log";
-      await(
+      Await.strictly(
           "the leader's records",
           () ->
               Files.exists(cluster.logDir(2).resolve(segment))
@@ -354,7 +354,7 @@ class LostLogsTest {
 
   private static void awaitIsr(KraftTestCluster cluster, int brokers, int size) throws Exception {
     try (Admin admin = cluster.admin()) {
-      await(
+      Await.strictly(
           "the brokers and the ISR",
           () ->
               admin.describeCluster().nodes().get().size() == brokers
@@ -413,7 +413,7 @@ class LostLogsTest {
             new StringDeserializer())) {
       consumer.assign(Set.of(ORDERS));
       consumer.seekToBeginning(Set.of(ORDERS));
-      await(
+      Await.strictly(
           "the records",
           () -> {
             consumer.poll(Duration.ofMillis(100)).forEach(records::add);

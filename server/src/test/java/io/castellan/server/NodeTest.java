@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
@@ -210,10 +209,7 @@ class NodeTest {
       assertEquals(
           "Kafka clients cannot connect until a directory in log.dirs is usable",
           node.startupSummary().get(2));
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (!fourLetterWord(port, "srvr").contains("Mode: leader")) {
-        assertTrue(System.nanoTime() < deadline);
-      }
+      Await.strictly("a leader", () -> fourLetterWord(port, "srvr").contains("Mode: leader"));
     }
     StartException brokerOnlyFailure =
         assertThrows(StartException.class, () -> Node.start(null, BrokerConfig.of(props)));
@@ -245,31 +241,21 @@ class NodeTest {
     }
   }
 
-  private static void awaitRefused(int port) throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (true) {
-      try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-        assertTrue(
-            System.nanoTime() < deadline, () -> "the port still accepts connections: " + socket);
-      } catch (ConnectException refused) {
-        return;
-      } catch (SocketException reset) {
-        // Closing a listener resets the connections in its accept queue.
-        assertTrue(System.nanoTime() < deadline, reset::toString);
-      }
-    }
+  private static void awaitRefused(int port) {
+    Await.eventually(
+        () ->
+            assertThrows(
+                ConnectException.class,
+                () -> new Socket(InetAddress.getLoopbackAddress(), port).close()));
   }
 
-  private static void awaitAccepted(int port) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (true) {
-      try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port))) {
-        admin.listTopics().names().get(10, TimeUnit.SECONDS);
-        return;
-      } catch (ExecutionException | TimeoutException notYet) {
-        assertTrue(System.nanoTime() < deadline, notYet::toString);
-      }
-    }
+  private static void awaitAccepted(int port) {
+    Await.eventually(
+        () -> {
+          try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port))) {
+            admin.listTopics().names().get(10, TimeUnit.SECONDS);
+          }
+        });
   }
 
   /**

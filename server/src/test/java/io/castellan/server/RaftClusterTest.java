@@ -1,7 +1,6 @@
 package io.castellan.server;
 
 import static io.castellan.server.KraftTestCluster.COMBINED;
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -134,7 +134,7 @@ class RaftClusterTest {
           .forEach(id -> cluster.define(id, COMBINED, raft("min.insync.replicas", "2")));
       cluster.start(1, 2, 3);
       try (Admin admin = cluster.admin()) {
-        await("three brokers", () -> admin.describeCluster().nodes().get().size() == 3);
+        Await.strictly("three brokers", () -> admin.describeCluster().nodes().get().size() == 3);
         int leader = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
         List<Integer> replicas = List.of(leader, leader % 3 + 1, (leader + 1) % 3 + 1);
         admin
@@ -153,7 +153,7 @@ class RaftClusterTest {
         admin.createTopics(List.of(new NewTopic("new", 1, (short) 3))).all().get();
 
         cluster.start(leader);
-        await("the full ISR", () -> orders(admin).isr().size() == 3);
+        Await.strictly("the full ISR", () -> orders(admin).isr().size() == 3);
         assertTrue(
             names(cluster.logDir(leader)).stream()
                 .anyMatch(name -> name.matches("gone-0\\..*-stray")),
@@ -187,19 +187,19 @@ class RaftClusterTest {
                   Map.of(ORDERS, Optional.of(new NewPartitionReassignment(target))))
               .all()
               .get();
-          await(
+          Await.strictly(
               "the reassignment",
               () ->
                   admin.listPartitionReassignments().reassignments().get().isEmpty()
                       && orders(admin).replicas().size() == target.size());
         }
-        await("the deletion", () -> !Files.exists(cluster.logDir(1).resolve("orders-0")));
+        Await.strictly("the deletion", () -> !Files.exists(cluster.logDir(1).resolve("orders-0")));
         admin
             .alterReplicaLogDirs(
                 Map.of(new TopicPartitionReplica("orders", 0, 2), spare.toString()))
             .all()
             .get();
-        await("the move", () -> !Files.exists(cluster.logDir(2).resolve("orders-0")));
+        Await.strictly("the move", () -> !Files.exists(cluster.logDir(2).resolve("orders-0")));
 
         // Without its old directory, the replica is online only if the controller has learnt of the
         // move.
@@ -248,7 +248,7 @@ class RaftClusterTest {
       cluster.start(1);
       cluster.start(2);
       try (Admin admin = cluster.admin()) {
-        await("the full ISR", () -> orders(admin).isr().size() == 2);
+        Await.strictly("the full ISR", () -> orders(admin).isr().size() == 2);
       }
       assertRecords(cluster, 10);
     }
@@ -290,7 +290,7 @@ class RaftClusterTest {
             new StringDeserializer())) {
       consumer.assign(Set.of(ORDERS));
       consumer.seekToBeginning(Set.of(ORDERS));
-      await(
+      Await.strictly(
           "the records",
           () -> {
             consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));

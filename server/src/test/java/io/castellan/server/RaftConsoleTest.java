@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.console.WebConsoleTestClient;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,7 +42,7 @@ class RaftConsoleTest {
           .put("castellan.console.listener", "127.0.0.1:" + port);
       cluster.define(2, "broker", RAFT);
       cluster.start(1, 2);
-      WebConsoleTestClient.await(() -> console.get("/").body().contains("both brokers are up"));
+      Await.strictly(() -> console.get("/").body().contains("both brokers are up"));
 
       assertEquals(1, console.api("/overview").at("/kafka/controllerId").asInt());
       JsonNode status = console.api("/brokers/quorum");
@@ -60,7 +61,7 @@ class RaftConsoleTest {
 
       cluster.stop(2);
 
-      WebConsoleTestClient.await(() -> console.get("/").body().contains("but is fenced"));
+      Await.strictly(() -> console.get("/").body().contains("but is fenced"));
       assertEquals(
           List.of("2"), console.api("/brokers/quorum").get("fencedBrokers").findValuesAsText("id"));
     }

@@ -1,12 +1,12 @@
 package io.castellan.server;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ class RegistryClusterTest {
       }
       cluster.start(0, 1, 2, 3);
       try (Admin admin = cluster.admin()) {
-        await("three brokers", () -> admin.describeCluster().nodes().get().size() == 3);
+        Await.strictly("three brokers", () -> admin.describeCluster().nodes().get().size() == 3);
       }
       // The node that creates the topic leads it.
       assertEquals(1, node(1).id("first", "First"));
@@ -71,14 +71,14 @@ class RegistryClusterTest {
           () -> write(2, 3, "D"),
           () -> write(3, 2, "E"),
           () -> {
-            await("some writes", () -> names.size() > 65);
+            Await.strictly("some writes", () -> names.size() > 65);
             cluster.kill(1);
             return null;
           });
 
       cluster.start(1);
       assertEquals(100, names.size());
-      await("the restarted node", () -> node(1).get("/subjects").contains("E19"));
+      Await.strictly("the restarted node", () -> node(1).get("/subjects").contains("E19"));
       names.forEach((id, name) -> assertHas(node(1), id, name));
     } finally {
       writers.shutdownNow();

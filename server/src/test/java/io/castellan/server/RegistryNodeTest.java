@@ -1,6 +1,5 @@
 package io.castellan.server;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -32,6 +31,7 @@ import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.CastellanVersion;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -236,7 +236,8 @@ class RegistryNodeTest {
           new AccessControlEntry(
               "User:ANONYMOUS", "*", AclOperation.ALTER, AclPermissionType.ALLOW);
       admin.createAcls(List.of(new AclBinding(resource, onlyAlter))).all().get();
-      await("the ACL", () -> !admin.describeAcls(AclBindingFilter.ANY).values().get().isEmpty());
+      Await.strictly(
+          "the ACL", () -> !admin.describeAcls(AclBindingFilter.ANY).values().get().isEmpty());
 
       for (ByteBuf batch :
           List.of(ConditionalAppend.at(0, batch(0)), ConditionalAppend.at(2, batch(0)), batch(2))) {
@@ -271,7 +272,7 @@ class RegistryNodeTest {
         Node second = startBroker(2, "a");
         Node third = startBroker(3, "b");
         Node fourth = startBroker(4, "c")) {
-      await("the brokers", () -> cluster(node).liveBrokers().size() == 4);
+      Await.strictly("the brokers", () -> cluster(node).liveBrokers().size() == 4);
       assertEquals(1, registry.id("a", "A"));
       List<Integer> replicas = cluster(node).partitions("_schemas").get(0).replicas();
       assertEquals(3, replicas.size());
@@ -304,7 +305,7 @@ class RegistryNodeTest {
       config.put("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
       config.putAll(Map.of("node.id", "2", "process.roles", "broker", "cordoned.log.dirs", "*"));
       try (Node second = Node.start(KraftConfig.of(config))) {
-        await(
+        Await.strictly(
             "the cordon",
             () ->
                 cluster(node).liveBrokers().contains(2)
@@ -334,7 +335,7 @@ class RegistryNodeTest {
     try (Node node = start();
         Admin admin = Admin.create(client)) {
       admin.createTopics(List.of(new NewTopic("_schemas", 1, (short) 1))).all().get();
-      await("the topic", () -> !cluster(node).partitions("_schemas").isEmpty());
+      Await.strictly("the topic", () -> !cluster(node).partitions("_schemas").isEmpty());
       assertRefused(50001, "cleanup.policy=delete", registry.register("new", "N"));
       cluster(node).configure("_schemas", Map.of("cleanup.policy", "compact")).get();
 
@@ -358,14 +359,14 @@ class RegistryNodeTest {
       try (Admin admin = Admin.create(client)) {
         admin.deleteTopics(List.of("_schemas")).all().get();
       }
-      await("the schemas to go", () -> registry.get("/subjects").equals("[]"));
+      Await.strictly("the schemas to go", () -> registry.get("/subjects").equals("[]"));
       assertEquals(43, registry.id("new", "M"));
     }
   }
 
   private static String joinAsRegistry(KafkaSender broker) throws Exception {
     var find = new FindCoordinator.Request("schema-registry", (byte) 0, List.of());
-    await(
+    Await.strictly(
         "the coordinator",
         () ->
             broker
@@ -377,7 +378,7 @@ class RegistryNodeTest {
     var join =
         new JoinGroup.Request("schema-registry", 60_000, 60_000, "", null, "sr", protocols, null);
     String[] member = {""};
-    await(
+    Await.strictly(
         "the group",
         () -> {
           var joined =
@@ -464,7 +465,7 @@ class RegistryNodeTest {
                       write)))
           .all()
           .get();
-      await("the ACL", () -> alice.register("orders-value", "A").has("id"));
+      Await.strictly("the ACL", () -> alice.register("orders-value", "A").has("id"));
       assertEquals("[\"orders-value\"]", alice.get("/subjects"));
       assertEquals(403, alice.send("GET", "/schemas/ids/1", "").statusCode());
 
@@ -483,7 +484,7 @@ class RegistryNodeTest {
       assertTrue(slash.contains("ends before the slash"), slash);
       assertRefused(40301, "topic shop/money.proto", alice.register("shop%2Fmoney.proto", "M"));
       grant.apply("shop").get();
-      await("the prefixed ACL", () -> alice.register("shop%2Fmoney.proto", "M").has("id"));
+      Await.strictly("the prefixed ACL", () -> alice.register("shop%2Fmoney.proto", "M").has("id"));
     }
   }
 

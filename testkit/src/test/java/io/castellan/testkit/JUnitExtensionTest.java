@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -106,7 +107,7 @@ class JUnitExtensionTest {
       Files.move(logs, logs.resolveSibling("gone"));
       Files.writeString(logs, "not a directory");
       requireNonNull(node.startedServer()).createTopic("orders", 1, 1, Map.of());
-      AssertionPoller.eventually(60, () -> assertFalse(node.isRunning()));
+      Await.strictly("the node to stop", () -> !node.isRunning());
     }
   }
 

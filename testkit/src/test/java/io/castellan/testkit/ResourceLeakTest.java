@@ -4,11 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -90,8 +92,9 @@ class ResourceLeakTest {
     // Count the open file descriptors first, because a garbage collection could close leaked ones
     // and hide the leak.
     assertTrue(openDescriptors() <= descriptors, descriptors + " -> " + openDescriptors());
-    AssertionPoller.eventually(
-        5,
+    Await.eventually(
+        "the threads to end",
+        Duration.ofSeconds(5),
         () -> {
           Set<Thread> left = new HashSet<>(Thread.getAllStackTraces().keySet());
           left.removeAll(threads);
@@ -102,8 +105,9 @@ class ResourceLeakTest {
     // Ignore user.timezone, because the JDK sets it on first use.
     System.getProperties().remove("user.timezone");
     assertEquals(properties, Map.copyOf(System.getProperties()));
-    AssertionPoller.eventually(
-        5,
+    Await.eventually(
+        "the memory to be freed",
+        Duration.ofSeconds(5),
         () -> {
           long heapGrowth = usedHeap() - heap;
           long directGrowth = usedDirectMemory() - direct;

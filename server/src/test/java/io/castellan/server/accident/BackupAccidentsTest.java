@@ -1,6 +1,5 @@
 package io.castellan.server.accident;
 
-import static io.castellan.server.accident.BalanceSite.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +11,7 @@ import io.castellan.server.accident.CopySite.Command;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -99,7 +99,7 @@ class BackupAccidentsTest {
     cluster.create("gone-1"); // As a consumer does by asking for it.
     restore("--topic gone-1").expect(0, "Restored 1 topic");
     cluster.expectCommitted("gone-1", 1);
-    eventually(() -> cluster.write("gone-1", "c"));
+    Await.eventually(() -> cluster.write("gone-1", "c"));
     backup("--topic gone.*").expect(1, "was recreated", "--forget", "is incomplete");
     Instant between = Instant.now();
     backup("--topic gone.* --forget gone-1").expect(0);
@@ -145,7 +145,7 @@ class BackupAccidentsTest {
     backup("--topic short").expect(0);
     restore("--as before-purge --backup 3").expect(0);
     restore("--as after-purge").expect(0);
-    eventually(() -> cluster.write("after-purge", "d"));
+    Await.eventually(() -> cluster.write("after-purge", "d"));
     assertEquals(
         List.of("2c", "3d"), List.of(cluster.read("before-purge"), cluster.read("after-purge")));
   }
@@ -217,8 +217,8 @@ class BackupAccidentsTest {
       ZooKeeper before = sessions.add(session(old.start()));
       ZooKeeper after = sessions.add(session(fresh.start()));
       Ledger ledger = new Ledger();
-      eventually(() -> oldSchemas.write(ledger, 0));
-      eventually(() -> assertEquals(201, manage(old, "PUT", "queues/%2F/jobs")));
+      Await.eventually(() -> oldSchemas.write(ledger, 0));
+      Await.eventually(() -> assertEquals(201, manage(old, "PUT", "queues/%2F/jobs")));
       before.create("/queue", new byte[] {1}, ZooDefs.Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
       for (int i = 0; i < 5; i++) {
         before.delete(enqueue(before), -1);
@@ -238,16 +238,16 @@ class BackupAccidentsTest {
               + Files.writeString(root.resolve("client.properties"), "zookeeper.digest=app:secret");
       backup(everything(old) + login).expect(0);
       backup("").expect(1, "has the backups of cluster");
-      eventually(() -> assertEquals(Map.of(), schemas.read()));
-      eventually(() -> assertEquals(404, manage(fresh, "GET", "queues/%2F/jobs")));
+      Await.eventually(() -> assertEquals(Map.of(), schemas.read()));
+      Await.eventually(() -> assertEquals(404, manage(fresh, "GET", "queues/%2F/jobs")));
 
       restore(everything(fresh) + login + " --exclude left-out").expect(0);
 
-      eventually(() -> assertEquals(oldSchemas.read(), schemas.read()));
-      eventually(() -> schemas.write(ledger, 0));
+      Await.eventually(() -> assertEquals(oldSchemas.read(), schemas.read()));
+      Await.eventually(() -> schemas.write(ledger, 0));
       assertTrue(schemas.read().entrySet().containsAll(ledger.acknowledged().entrySet()));
       fresh.set("_schemas", TopicConfig.COPY_KEY, "elsewhere");
-      eventually(
+      Await.eventually(
           () ->
               assertTrue(
                   assertThrows(AssertionError.class, () -> schemas.write(ledger, 0))
@@ -257,7 +257,7 @@ class BackupAccidentsTest {
       assertEquals("0a", fresh.read("own-stream"));
       assertEquals(204, manage(fresh, "DELETE", "queues/%2F/shared-stream"));
       assertEquals(204, manage(fresh, "DELETE", "queues/%2F/own-stream"));
-      eventually(
+      Await.eventually(
           () ->
               assertEquals(
                   Set.of("_schemas", "shared-stream"), fresh.admin.listTopics().names().get()));

@@ -2,7 +2,6 @@ package io.castellan.server.accident;
 
 import static io.castellan.server.accident.BalanceSite.CRAWL;
 import static io.castellan.server.accident.BalanceSite.TOPIC;
-import static io.castellan.server.accident.BalanceSite.eventually;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -32,6 +31,7 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -102,7 +102,8 @@ class BalanceAccidentsTest {
         .incrementalAlterConfigs(Map.of(new ConfigResource(type, name.toString()), List.of(change)))
         .all()
         .get();
-    eventually(() -> assertTrue(cluster.leftovers().contains(name + " " + key + "=" + value)));
+    Await.eventually(
+        () -> assertTrue(cluster.leftovers().contains(name + " " + key + "=" + value)));
   }
 
   @ParameterizedTest
@@ -275,7 +276,7 @@ class BalanceAccidentsTest {
     cluster.fill(1);
     cluster.start(cluster.spares);
     for (Machine broker : cluster.brokers) {
-      eventually(() -> assertTrue(cluster.logs(broker).toString().contains("__amqp_quorum")));
+      Await.eventually(() -> assertTrue(cluster.logs(broker).toString().contains("__amqp_quorum")));
     }
     Machine spare = cluster.spares.get(0);
     ClusterClient client = client(cluster);
@@ -314,11 +315,11 @@ class BalanceAccidentsTest {
     Future<?> run =
         cluster.threads.submit(
             new BalanceRun(client, plan.get(), 1024, 60_000, notice -> {})::finish);
-    eventually(() -> assertFalse(cluster.moving().isEmpty()));
+    Await.eventually(() -> assertFalse(cluster.moving().isEmpty()));
     free.set(0);
 
     expectFailure(run, "the disk of broker 4");
-    eventually(() -> assertEquals(Set.of(), cluster.moving()));
+    Await.eventually(() -> assertEquals(Set.of(), cluster.moving()));
     cluster.run("rebalance").expect(1, "The drain of broker 1 is running or was interrupted");
     // Older releases of kafka-configs.sh refuse any change while a key's value is hidden.
     assertTrue(cluster.leftovers().toString().contains(".drain.1=true"));
@@ -337,7 +338,7 @@ class BalanceAccidentsTest {
     cluster.awaitLiveBrokers();
     new MoveThrottle(client(cluster)).setRate(MoveThrottle.NONE);
     for (TopicPartition partition : moving) {
-      eventually(
+      Await.eventually(
           () ->
               assertEquals(
                   Set.of(2, 3, spare.id),
@@ -383,18 +384,18 @@ class BalanceAccidentsTest {
               balancer.check(client, self);
               return balancer;
             });
-    eventually(
+    Await.eventually(
         () ->
             assertFalse(cluster.site.log.linesWith("is more than 45% full partition=").isEmpty()));
     String rate = spare.id + " follower.replication.throttled.rate=1024";
-    eventually(() -> assertTrue(cluster.leftovers().contains(rate)));
+    Await.eventually(() -> assertTrue(cluster.leftovers().contains(rate)));
 
     // The next batch restores a rate that kafka-reassign-partitions.sh --verify has deleted.
     for (Machine broker : cluster.brokers) {
       new ConfigAdmin(client)
           .alter(broker.id, Map.of(MoveThrottle.RATE_KEYS.get(broker == spare ? 1 : 0), ""));
     }
-    eventually(
+    Await.eventually(
         () -> {
           assertTrue(cluster.leftovers().contains(rate));
           assertFalse(cluster.moving().isEmpty());
@@ -407,8 +408,8 @@ class BalanceAccidentsTest {
     cluster.awaitLiveBrokers();
     new AutoBalancer(settings).check(client, self);
 
-    eventually(() -> assertEquals(Set.of(), cluster.moving()));
-    eventually(() -> assertEquals(Set.of(), cluster.leftovers()));
+    Await.eventually(() -> assertEquals(Set.of(), cluster.moving()));
+    Await.eventually(() -> assertEquals(Set.of(), cluster.leftovers()));
   }
 
   @Test
@@ -522,7 +523,7 @@ class BalanceAccidentsTest {
     Machine spare = cluster.spares.get(0);
     third.kill();
     cluster.start(cluster.spares);
-    eventually(
+    Await.eventually(
         () -> assertFalse(log.linesWith("is waiting. Broker " + third.id + " is down").isEmpty()));
 
     set(
@@ -539,7 +540,7 @@ class BalanceAccidentsTest {
         .all()
         .get();
     cluster.start(List.of(third));
-    eventually(() -> assertFalse(log.linesWith("is waiting. Another tool").isEmpty()));
+    Await.eventually(() -> assertFalse(log.linesWith("is waiting. Another tool").isEmpty()));
     cluster.run("rebalance --execute").expect(1, "Another tool is reassigning 1 partition");
     cluster.run("rebalance --cancel").expect(0, "nothing to cancel");
     assertEquals(1, cluster.moving().size());
@@ -551,7 +552,7 @@ class BalanceAccidentsTest {
         spare.id,
         "follower.replication.throttled.rate",
         "99000000");
-    eventually(
+    Await.eventually(
         () ->
             assertEquals(
                 1, log.linesWith("balancing of broker " + spare.id + " is complete").size()));

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.balance.BalanceTool;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -27,7 +28,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.LogDirDescription;
@@ -80,14 +80,14 @@ final class BalanceSite implements AutoCloseable {
     }
 
     Command awaitOutput(String text) throws Exception {
-      TieredSite.await(() -> exitCode.isDone() || toString().contains(text));
+      Await.strictly(() -> exitCode.isDone() || toString().contains(text));
       assertTrue(toString().contains(text), this::toString);
       return this;
     }
 
     Command awaitMoves() throws Exception {
       awaitOutput("Moved ");
-      eventually(() -> assertFalse(moving().isEmpty()));
+      Await.eventually(() -> assertFalse(moving().isEmpty()));
       return this;
     }
 
@@ -186,13 +186,13 @@ final class BalanceSite implements AutoCloseable {
   void awaitLiveBrokers() throws Exception {
     List<Machine> running = brokers.stream().filter(Machine::isRunning).toList();
     for (Machine broker : running) {
-      TieredSite.await(() -> broker.broker().logCluster().liveBrokers().size() == running.size());
+      Await.strictly(() -> broker.broker().logCluster().liveBrokers().size() == running.size());
     }
   }
 
   private void launch(List<Machine> machines) throws Exception {
     machines.forEach(machine -> machine.start(Map.of()));
-    TieredSite.await(() -> machines.stream().noneMatch(Machine::isStarting));
+    Await.strictly(() -> machines.stream().noneMatch(Machine::isStarting));
     assertTrue(
         machines.stream().allMatch(Machine::isRunning), () -> site.log.takeProblems().toString());
   }
@@ -231,7 +231,7 @@ final class BalanceSite implements AutoCloseable {
 
   /** Expects that each running broker's disk use is within 10% of the mean. */
   void expectEven() throws Exception {
-    eventually(
+    Await.eventually(
         () -> {
           LongSummaryStatistics used = new LongSummaryStatistics();
           for (Machine broker : brokers.stream().filter(Machine::isRunning).toList()) {
@@ -275,7 +275,7 @@ final class BalanceSite implements AutoCloseable {
 
   /** Expects no move, no throttle but these, full ISRs, and every record. */
   void expectAtRest(String... throttles) throws Exception {
-    eventually(
+    Await.eventually(
         () -> {
           assertEquals(Set.of(), moving());
           assertEquals(Set.of(throttles), leftovers());
@@ -308,7 +308,7 @@ final class BalanceSite implements AutoCloseable {
               .map(info -> new TopicPartition(topic, info.partition()))
               .toList());
       Map<TopicPartition, Long> ends = consumer.endOffsets(consumer.assignment());
-      TieredSite.await(
+      Await.strictly(
           () -> {
             consumer.poll(Duration.ofMillis(50)).forEach(record -> keys.add(record.key()));
             return ends.entrySet().stream()
@@ -316,26 +316,6 @@ final class BalanceSite implements AutoCloseable {
           });
     }
     return keys.stream().sorted().toList();
-  }
-
-  /** What {@link #eventually} repeats. */
-  interface Check {
-    void run() throws Exception;
-  }
-
-  static void eventually(Check check) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-    while (true) {
-      try {
-        check.run();
-        return;
-      } catch (Exception | AssertionError e) {
-        if (System.nanoTime() - deadline > 0 || e instanceof InterruptedException) {
-          throw e;
-        }
-        LockSupport.parkNanos(100_000_000);
-      }
-    }
   }
 
   @Override

@@ -1,10 +1,10 @@
 package io.castellan.server.accident;
 
 import static io.castellan.server.accident.BalanceSite.TOPIC;
-import static io.castellan.server.accident.BalanceSite.eventually;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -60,14 +60,15 @@ class ClusterGrowthTest {
       cluster.run("rebalance --execute --throttle=4").expect(0, "is complete");
       cluster.expectEven();
       for (Machine spare : cluster.spares) {
-        eventually(() -> assertTrue(cluster.logs(spare).toString().contains("__amqp_quorum")));
+        Await.eventually(
+            () -> assertTrue(cluster.logs(spare).toString().contains("__amqp_quorum")));
       }
       awaitWrites();
 
       String drain = "drain " + cluster.spares.get(0).id + " " + cluster.spares.get(1).id;
       cluster.run(drain + " --execute --throttle=4").expect(0, "can be switched off");
       for (Machine spare : cluster.spares) {
-        eventually(() -> assertEquals(Map.of(), cluster.logs(spare)));
+        Await.eventually(() -> assertEquals(Map.of(), cluster.logs(spare)));
         spare.stop();
       }
       awaitWrites();
@@ -81,8 +82,9 @@ class ClusterGrowthTest {
       cluster.run("drain 9 --check").expect(1, "may have AMQP's replicas");
       cluster.expectEven();
       cluster.expectAtRest();
-      eventually(() -> assertEquals(committed.stream().sorted().toList(), cluster.keys(PAYMENTS)));
-      eventually(
+      Await.eventually(
+          () -> assertEquals(committed.stream().sorted().toList(), cluster.keys(PAYMENTS)));
+      Await.eventually(
           () -> {
             Map<String, String> missing = confirmed.acknowledged();
             missing.entrySet().removeAll(queues.read().entrySet());
@@ -96,7 +98,7 @@ class ClusterGrowthTest {
   private void awaitWrites() throws Exception {
     int records = committed.size();
     int messages = confirmed.acknowledged().size();
-    TieredSite.await(
+    Await.strictly(
         () -> committed.size() > records && confirmed.acknowledged().size() > messages + 12);
   }
 
@@ -124,6 +126,7 @@ class ClusterGrowthTest {
           producer.commitTransaction();
           committed.addAll(keys);
         }
+        // Sleep to pace the load.
         LockSupport.parkNanos(50_000_000);
       }
     }
@@ -131,7 +134,8 @@ class ClusterGrowthTest {
 
   private Ledger publish(QueueWorkload queues) throws Exception {
     while (loaded) {
-      eventually(() -> queues.write(confirmed, 0));
+      Await.eventually(() -> queues.write(confirmed, 0));
+      // Sleep to pace the load.
       LockSupport.parkNanos(200_000_000);
     }
     return confirmed;
@@ -142,6 +146,7 @@ class ClusterGrowthTest {
       cluster
           .placements()
           .forEach(partition -> assertTrue(partition.isr().size() >= 3, partition::toString));
+      // Sleep only briefly, because an ISR may be too small for just a moment.
       LockSupport.parkNanos(2_000_000);
     }
   }

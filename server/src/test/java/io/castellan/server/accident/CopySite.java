@@ -1,6 +1,5 @@
 package io.castellan.server.accident;
 
-import static io.castellan.server.accident.BalanceSite.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -11,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.copy.backup.BackupTool;
 import io.castellan.server.copy.mirror.MirrorTool;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -74,7 +74,7 @@ final class CopySite implements AutoCloseable {
 
     Command await(String... texts) throws Exception {
       for (String text : texts) {
-        eventually(
+        Await.eventually(
             () -> assertTrue(exitCode.isDone() || toString().contains(text), this::toString));
         assertTrue(
             toString().contains(text),
@@ -140,11 +140,11 @@ final class CopySite implements AutoCloseable {
   CopySite start() throws Exception {
     for (List<Machine> machines : List.of(site.machines.subList(0, 1), brokers)) {
       machines.forEach(machine -> machine.start(Map.of()));
-      TieredSite.await(() -> machines.stream().noneMatch(Machine::isStarting));
+      Await.strictly(() -> machines.stream().noneMatch(Machine::isStarting));
       assertTrue(
           machines.stream().allMatch(Machine::isRunning), () -> site.log.takeProblems().toString());
     }
-    TieredSite.await(
+    Await.strictly(
         () ->
             brokers.stream()
                 .allMatch(
@@ -171,14 +171,15 @@ final class CopySite implements AutoCloseable {
 
   /** Creates a topic with one partition. */
   void create(String topic, String... values) throws Exception {
-    eventually(() -> admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get());
-    eventually(() -> assertEquals("", read(topic)));
+    Await.eventually(
+        () -> admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get());
+    Await.eventually(() -> assertEquals("", read(topic)));
     write(topic, values);
   }
 
   void delete(String topic) throws Exception {
     admin.deleteTopics(List.of(topic)).all().get();
-    eventually(() -> assertFalse(admin.listTopics().names().get().contains(topic)));
+    Await.eventually(() -> assertFalse(admin.listTopics().names().get().contains(topic)));
   }
 
   /** Appends one batch to the first partition. */
@@ -205,7 +206,7 @@ final class CopySite implements AutoCloseable {
         new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
       consumer.assign(List.of(first));
       long end = requireNonNull(consumer.endOffsets(List.of(first)).get(first));
-      TieredSite.await(
+      Await.strictly(
           () -> {
             consumer
                 .poll(Duration.ofMillis(50))
@@ -217,7 +218,7 @@ final class CopySite implements AutoCloseable {
   }
 
   void expect(String topic, String records) throws Exception {
-    eventually(() -> assertEquals(records, read(topic)));
+    Await.eventually(() -> assertEquals(records, read(topic)));
   }
 
   void deleteRecords(String topic, long before) throws Exception {
@@ -242,7 +243,7 @@ final class CopySite implements AutoCloseable {
     config.putAll(Map.of("group.id", topic, "enable.auto.commit", false, "fetch.max.wait.ms", 20));
     var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
     consumer.subscribe(List.of(topic));
-    TieredSite.await(
+    Await.strictly(
         () -> {
           consumer.poll(Duration.ofMillis(50));
           return !consumer.assignment().isEmpty();
@@ -251,7 +252,7 @@ final class CopySite implements AutoCloseable {
   }
 
   void expectCommitted(String topic, long offset) throws Exception {
-    eventually(
+    Await.eventually(
         () ->
             assertEquals(
                 new OffsetAndMetadata(offset),
@@ -274,7 +275,7 @@ final class CopySite implements AutoCloseable {
   }
 
   void expectConfig(String topic, String key, String value) throws Exception {
-    eventually(
+    Await.eventually(
         () ->
             assertEquals(
                 value,

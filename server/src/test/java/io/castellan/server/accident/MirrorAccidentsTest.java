@@ -1,6 +1,5 @@
 package io.castellan.server.accident;
 
-import static io.castellan.server.accident.BalanceSite.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -9,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.accident.CopySite.Command;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.net.URI;
 import java.nio.file.Files;
@@ -72,7 +72,7 @@ class MirrorAccidentsTest {
     target.expect("new-1", "0a 1b");
     target.expectConfig("new-1", "retention.ms", "-1");
     source.admin.createPartitions(Map.of("new-1", NewPartitions.increaseTo(3))).all().get();
-    eventually(() -> run("status --topic new-1").expect(0, "3 partitions"));
+    Await.eventually(() -> run("status --topic new-1").expect(0, "3 partitions"));
 
     source.set("new-1", "retention.ms", "1");
     source.set("new-1", "cleanup.policy", "compact,delete");
@@ -121,7 +121,7 @@ class MirrorAccidentsTest {
     }
     run("promote --wait 60 --topic txn").expect(0, "Promoted 1 topic");
     mirror.expect(0, "All mirrored topics have been promoted");
-    eventually(() -> target.write("txn", "d"));
+    Await.eventually(() -> target.write("txn", "d"));
     assertEquals("0a 2c 4d", target.read("txn"));
     mirror("txn").expect(1, "has been promoted");
   }
@@ -185,7 +185,7 @@ class MirrorAccidentsTest {
     source.create("expired", "a", "b");
     source.deleteRecords("expired", 2);
     mirror("overtaken,expired");
-    eventually(() -> run("status --topic overtaken,expired").expect(0));
+    Await.eventually(() -> run("status --topic overtaken,expired").expect(0));
     killCommands();
     source.write("overtaken", "d", "e", "f");
     source.deleteRecords("overtaken", 5);
@@ -195,7 +195,7 @@ class MirrorAccidentsTest {
         .await("overtaken-0 is stopped", "deleted offsets 3 to 4", "--skip-gaps");
     target.expect("expired", "2c");
     assertEquals("2c", target.read("overtaken"));
-    eventually(
+    Await.eventually(
         () -> {
           try (var body = URI.create("http://" + metrics + "/metrics").toURL().openStream()) {
             String text = new String(body.readAllBytes(), UTF_8);
@@ -248,7 +248,7 @@ class MirrorAccidentsTest {
     var lost = target.brokers.get(0).broker().logCluster().topicId("idle");
     target.admin.deleteTopics(List.of("idle")).all().get();
     for (Machine broker : target.brokers) {
-      eventually(() -> assertNotEquals(lost, broker.broker().logCluster().topicId("idle")));
+      Await.eventually(() -> assertNotEquals(lost, broker.broker().logCluster().topicId("idle")));
     }
     target.expect("idle", "0a");
   }
@@ -257,7 +257,7 @@ class MirrorAccidentsTest {
   void targetWithOtherDataIsRefused() throws Exception {
     source.create("taken", "a", "b");
     target.create("taken", "x");
-    eventually(() -> mirror("taken --use-empty-topics").expect(1, "has other data"));
+    Await.eventually(() -> mirror("taken --use-empty-topics").expect(1, "has other data"));
     target.write("taken", "y");
     assertEquals("0x 1y", target.read("taken"));
 

@@ -1,6 +1,5 @@
 package io.castellan.server.accident;
 
-import static io.castellan.server.accident.TieredSite.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,6 +7,7 @@ import io.castellan.server.balance.LoadSnapshot;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -106,7 +106,7 @@ class TieredAccidentsTest {
       assertEquals("0a 1b 2c 3d", tier.read("t"));
 
       tier.deleteRecords("t", 4);
-      await(() -> tier.objects("").isEmpty());
+      Await.strictly(() -> tier.objects("").isEmpty());
       tier.broker.stop();
       Volume.delete(tier.folder("t").path());
       tier.start();
@@ -127,11 +127,11 @@ class TieredAccidentsTest {
       tier.admin().deleteTopics(List.of("old")).all().get();
       tier.write("t", "c");
       tier.deleteRecords("t", 1);
-      await(() -> metadataRecords(tier) > records);
+      Await.strictly(() -> metadataRecords(tier) > records);
 
       tier.restart(SAME);
       tier.awaitOffset("t", OffsetSpec.earliestLocal(), 3);
-      await(
+      Await.strictly(
           () -> tier.objects("live-old").isEmpty() && tier.objects("live-t").size() == 2 * SEGMENT);
       assertEquals("1b 2c", tier.read("t"));
       assertEquals("0y", tier.read("new"));
@@ -195,7 +195,7 @@ class TieredAccidentsTest {
             CreateMode.PERSISTENT);
       }
       tier.start();
-      await(() -> tier.objects("").isEmpty());
+      Await.strictly(() -> tier.objects("").isEmpty());
     }
   }
 
@@ -203,7 +203,7 @@ class TieredAccidentsTest {
   void lostMetadataIsRebuiltAndItsObjectsAreNotRemovable() throws Exception {
     try (TieredSite tier = start(true)) {
       tier.admin().deleteTopics(List.of(METADATA)).all().get();
-      await(() -> tier.orphans(SAME, "--execute").contains("0 removed, 2 kept"));
+      Await.strictly(() -> tier.orphans(SAME, "--execute").contains("0 removed, 2 kept"));
 
       tier.restart(Map.of(TieredWorkload.REBUILD, "true"));
       assertEquals("0a 1b", tier.read("t"));
@@ -228,7 +228,7 @@ class TieredAccidentsTest {
           "{}");
       List<Path> before = tier.objects("");
       tier.start();
-      await(
+      Await.strictly(
           () ->
               tier.problems().stream().filter(line -> line.contains("remote-orphans")).count()
                   == 2);
@@ -273,16 +273,16 @@ class TieredAccidentsTest {
               tier.objects("").stream()
                   .filter(file -> !finished.contains(file) && file.toString().endsWith(".log"))
                   .toList();
-      await(() -> !started.call().isEmpty());
+      Await.strictly(() -> !started.call().isEmpty());
       Path object = started.call().get(0);
 
       assertContains(": 3. Orphans: 0 removed, 0 kept", tier.orphans(SAME, "--execute"));
 
       tier.restart(SAME);
-      await(() -> Files.notExists(object) && tier.objects("").size() == 3 * SEGMENT);
+      Await.strictly(() -> Files.notExists(object) && tier.objects("").size() == 3 * SEGMENT);
       // As if a request that had timed out arrived now.
       Files.createFile(object);
-      await(() -> Files.notExists(object));
+      Await.strictly(() -> Files.notExists(object));
     }
   }
 
@@ -328,7 +328,7 @@ class TieredAccidentsTest {
         admin.unregisterBroker(tier.broker.id).all().get();
         admin.deleteTopics(List.of("t")).all().get();
       }
-      await(() -> tier.objects("live-t").isEmpty());
+      Await.strictly(() -> tier.objects("live-t").isEmpty());
     }
   }
 
@@ -342,7 +342,7 @@ class TieredAccidentsTest {
       tier.create("t", tier.broker);
       bucket.writable = false;
       tier.write("t", "a");
-      await(() -> bucket.refusedWrites.get() >= 5);
+      Await.strictly(() -> bucket.refusedWrites.get() >= 5);
       assertEquals(2, metadataRecords(tier), "one attempt, however long the outage lasts");
       bucket.writable = true;
       tier.awaitOffset("t", OffsetSpec.earliestLocal(), 1);
@@ -350,7 +350,7 @@ class TieredAccidentsTest {
 
       long records = metadataRecords(tier);
       tier.deleteRecords("t", 1);
-      await(() -> metadataRecords(tier) > records);
+      Await.strictly(() -> metadataRecords(tier) > records);
       tier.broker.stop();
       Files.delete(tier.folder("t").path().resolveSibling("log-start-offset-checkpoint"));
       tier.start();
@@ -390,7 +390,7 @@ class TieredAccidentsTest {
 
       tier.start();
       // Two uploads, and the verdict on the earlier one.
-      await(() -> metadataRecords(tier) >= records + 4);
+      Await.strictly(() -> metadataRecords(tier) >= records + 4);
       tier.upload("t", "e");
       assertTrue(tier.objects("").containsAll(before));
       assertEquals("0a 1b 2c 3d 4e", tier.read("t"));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.tier.orphans.OrphanTool;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -16,10 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -59,14 +57,6 @@ final class TieredSite implements AutoCloseable {
     admin = closer.add(Admin.create(client()));
   }
 
-  static void await(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-    while (!condition.call()) {
-      assertTrue(System.nanoTime() - deadline < 0, "timed out");
-      LockSupport.parkNanos(10_000_000);
-    }
-  }
-
   Admin admin() {
     return admin;
   }
@@ -79,7 +69,7 @@ final class TieredSite implements AutoCloseable {
   void start(Map<String, String> overrides) throws Exception {
     for (Machine machine : site.machines) {
       machine.start(machine == broker ? overrides : Map.of());
-      await(() -> !machine.isStarting());
+      Await.strictly(() -> !machine.isStarting());
       assertTrue(machine.isRunning(), () -> problems().toString());
     }
   }
@@ -120,7 +110,7 @@ final class TieredSite implements AutoCloseable {
 
   void awaitOffset(String topic, OffsetSpec spec, long expected) throws Exception {
     TopicPartition partition = new TopicPartition(topic, 0);
-    await(
+    Await.strictly(
         () -> {
           try {
             return admin
@@ -157,7 +147,7 @@ final class TieredSite implements AutoCloseable {
         new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
       consumer.assign(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).values().iterator().next();
-      await(
+      Await.strictly(
           () -> {
             consumer
                 .poll(Duration.ofMillis(20))
@@ -189,7 +179,7 @@ final class TieredSite implements AutoCloseable {
 
   /** Waits for a warning or an error, and forgets those so far. */
   void awaitProblem(String text) throws Exception {
-    await(() -> problems().stream().anyMatch(line -> line.contains(text)));
+    Await.strictly(() -> problems().stream().anyMatch(line -> line.contains(text)));
     problems.clear();
   }
 

@@ -216,6 +216,7 @@ final class Trial {
           return failure;
         }
       }
+      // Sleep longer than Await would, because a step may restart servers or write more data.
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(backoffMs));
       if (Thread.interrupted()) {
         throw new InterruptedException();

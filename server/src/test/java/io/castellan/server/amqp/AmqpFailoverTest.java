@@ -4,7 +4,6 @@ import static io.castellan.server.amqp.AmqpServerTest.consume;
 import static io.castellan.server.amqp.AmqpServerTest.number;
 import static io.castellan.server.amqp.AmqpServerTest.numbered;
 import static io.castellan.server.amqp.AmqpServerTest.take;
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.rabbitmq.client.AMQP;
@@ -14,6 +13,7 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.catalog.InternalTopic;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +88,8 @@ class AmqpFailoverTest {
       for (String queue : queues.keySet()) {
         assertEquals(0, channel.messageCount(queue));
       }
-      await("node 1 to be missed", () -> !cluster.server(0).broker().members().isRunning(1));
+      Await.strictly(
+          "node 1 to be missed", () -> !cluster.server(0).broker().members().isRunning(1));
       cluster.server(0).broker().membership().forget("node1@localhost", true).get();
       assertEquals(2, cluster.server(2).broker().members().all().size());
     }
@@ -97,7 +98,7 @@ class AmqpFailoverTest {
   private static void awaitSpread(AmqpTestCluster cluster) throws Exception {
     LogCluster logs = cluster.broker(0).logCluster();
     for (InternalTopic topic : InternalTopic.values()) {
-      await(
+      Await.strictly(
           "three replicas and balanced leaders of " + topic,
           () -> {
             List<LogCluster.Placement> partitions = logs.partitions(topic.topic());

@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.rabbitmq.client.Channel;
@@ -8,6 +7,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.catalog.core.TopicView;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,7 +30,7 @@ class AmqpMajorityTest {
     try (AmqpTestCluster cluster = new AmqpTestCluster(directory, 3, Map.of())) {
       awaitInSync(cluster, 0, 3);
       ManagementClient api = ManagementClient.guest(cluster.server(0));
-      await("a node to be spare", () -> checkQuorum(api) == 200);
+      Await.strictly("a node to be spare", () -> checkQuorum(api) == 200);
       cluster.stopApp(1);
       assertEquals(503, checkQuorum(api), "the cluster would stop, although it has no queue");
       cluster.start(1);
@@ -52,14 +52,14 @@ class AmqpMajorityTest {
       CompletableFuture<ClusterMembership> joining = new CompletableFuture<>();
       Future<?> alone = launch(() -> cluster.start(1, joining::complete));
       ClusterMembership membership = joining.get();
-      await(
+      Await.strictly(
           "the metadata",
           () -> membership.unavailable().equals(List.of("the definitions, and so any queue")));
       membership.forceRecovery().get();
       alone.get();
       membership.forget("node0@localhost", true).get();
       membership.forget("node2@localhost", true).get();
-      await("clients to be admitted", () -> !cluster.server(1).connections().isIsolated());
+      Await.strictly("clients to be admitted", () -> !cluster.server(1).connections().isIsolated());
       publish(cluster, 1, 4);
     }
   }
@@ -88,7 +88,7 @@ class AmqpMajorityTest {
         channel.queueDeclare(type, true, false, false, Map.of("x-queue-type", type));
         channel.basicPublish("", type, MessageProperties.PERSISTENT_BASIC, new byte[1]);
         channel.waitForConfirmsOrDie(60_000);
-        await(total + " messages in " + type, () -> channel.messageCount(type) == total);
+        Await.strictly(total + " messages in " + type, () -> channel.messageCount(type) == total);
       }
     }
   }
@@ -107,7 +107,7 @@ class AmqpMajorityTest {
                                     .resolve(topic.name() + "-" + partition + "/castellan.intact"))
                         .filter(Files::exists)
                         .count();
-    await(
+    Await.strictly(
         replicas + " replicas in sync",
         () ->
             cluster.server(node).broker().membership().topics().select(inSync.negate()).isEmpty());

@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -16,6 +15,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
+import io.castellan.testing.Await;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -125,7 +125,7 @@ class AmqpServerTest {
       channel.basicPublish("", queue, null, numbered(i, 100_000));
     }
     channel.waitForConfirmsOrDie();
-    await(
+    Await.strictly(
         "the bodies to leave the heap",
         () -> StateBudget.PROCESS.used(StateKind.MESSAGES) < 10 << 20);
 
@@ -152,7 +152,7 @@ class AmqpServerTest {
                 requireNonNull(cluster.server(0).broker().definitions().queue("/", "stuck"))
                     .shard()
                     .toString());
-    await(
+    Await.strictly(
         "old segments to be deleted",
         () -> Stream.of(log.toFile().listFiles()).mapToLong(File::length).sum() < 70 << 20);
 
@@ -173,7 +173,7 @@ class AmqpServerTest {
     try (Connection consumer = cluster.connect(0)) {
       broker.alarms().setDiskLimit(Long.MAX_VALUE);
       broker.checkAlarms().get();
-      await("the alarm", () -> broker.blockedReason() != null);
+      Await.strictly("the alarm", () -> broker.blockedReason() != null);
       channel.basicPublish("", "alarm", PERSISTENT, numbered(2, 4));
       assertEquals("low on disk", notices.poll(60, TimeUnit.SECONDS));
 

@@ -13,6 +13,7 @@ import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.LostRecords;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -57,7 +58,7 @@ class DamagedDefinitionsTest {
       try (Connection connection = cluster.connect(0)) {
         Channel channel = connection.createChannel();
         channel.queueDeclare("orders", true, false, false, null);
-        AmqpTestCluster.await("the kept message", () -> channel.messageCount("orders") == 1);
+        Await.strictly("the kept message", () -> channel.messageCount("orders") == 1);
       }
     }
   }

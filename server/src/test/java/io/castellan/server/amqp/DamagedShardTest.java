@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -10,6 +9,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -68,14 +68,14 @@ class DamagedShardTest {
       cluster.start(1);
       cluster.start(2);
       LogCluster logs = cluster.broker(0).logCluster();
-      await(
+      Await.strictly(
           "three replicas",
           () -> logs.partitions(TOPIC).stream().allMatch(partition -> partition.isr().size() == 3));
       cluster.stopApp(1);
       damage(cluster, 1, 1);
       cluster.start(1);
       assertAllBut("", cluster);
-      await(
+      Await.strictly(
           "the records to be fetched again",
           () -> {
             List<String> now = contents(cluster, 1);
@@ -96,7 +96,7 @@ class DamagedShardTest {
       cluster.start(0);
       ClusterMembership membership = cluster.server(0).broker().membership();
       long lost = 2L * QUEUES / DAMAGE.length;
-      await("queues to be unavailable", () -> membership.unavailable().size() == lost);
+      Await.strictly("queues to be unavailable", () -> membership.unavailable().size() == lost);
       membership.forceRecovery().get();
       try (Connection connection = cluster.connect(0)) {
         Channel channel = connection.createChannel();

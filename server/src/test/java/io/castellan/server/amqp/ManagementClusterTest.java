@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static io.castellan.server.amqp.ManagementClient.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -9,6 +8,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
 import io.castellan.server.amqp.peer.PeerService;
+import io.castellan.testing.Await;
 import java.net.URLEncoder;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,7 +40,7 @@ class ManagementClusterTest {
           List.of("node1@localhost"),
           api.get("queues/%2F/shared").get("consumer_details").findValuesAsText("node"));
       assertEquals(1, api.get("queues/%2F/local/peek").size());
-      await(
+      Await.strictly(
           "three replicas in sync",
           () ->
               api.get("queues/%2F/shared").get("online").size() == 3
@@ -49,8 +49,9 @@ class ManagementClusterTest {
       String name = api.get("connections").get(0).get("name").asText();
       api.expect(
           204, "DELETE", "connections/" + URLEncoder.encode(name, UTF_8).replace("+", "%20"), "");
-      await("the connection to close", () -> !remote.isOpen());
-      await("its traffic", () -> api.get("overview").at("/message_stats/publish").asInt() == 1);
+      Await.strictly("the connection to close", () -> !remote.isOpen());
+      Await.strictly(
+          "its traffic", () -> api.get("overview").at("/message_stats/publish").asInt() == 1);
 
       // A node that is alive but does not answer.
       cluster
@@ -63,10 +64,10 @@ class ManagementClusterTest {
       assertEquals(List.of("true", "true", "false"), api.get("nodes").findValuesAsText("running"));
 
       cluster.crash(1);
-      await(
+      Await.strictly(
           "the queue to have a new owner",
           () -> api.get("queues?name=shared").get(0).get("state").asText().equals("running"));
-      await(
+      Await.strictly(
           "the node to be missed",
           () -> api.call("GET", "health/checks/node-is-quorum-critical", "").status() == 503);
       assertEquals(1, api.get("overview").at("/message_stats/publish").asInt());

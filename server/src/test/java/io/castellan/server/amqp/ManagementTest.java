@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static io.castellan.server.amqp.ManagementClient.json;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
@@ -20,6 +19,7 @@ import com.rabbitmq.client.GetResponse;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.tls.TestIdentity;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -166,7 +166,7 @@ class ManagementTest {
           encoding.equals("auto") ? got : new String(Base64.getDecoder().decode(got), UTF_8));
     }
     channel.queueDelete("large-get");
-    AmqpTestCluster.await("its memory", () -> api.server().broker().memory().responses.used() == 0);
+    Await.strictly("its memory", () -> api.server().broker().memory().responses.used() == 0);
   }
 
   @Test
@@ -384,7 +384,7 @@ class ManagementTest {
       publish("amq.direct", queue, queue);
       channel.basicReject(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), false);
     }
-    await("the dead letters", () -> channel.messageCount("dead") == 5);
+    Await.strictly("the dead letters", () -> channel.messageCount("dead") == 5);
     channel.queueDelete("gone");
     channel.queueBind("bystander", "amq.direct", "work");
     publish("", "full", "in the way");
@@ -421,7 +421,7 @@ class ManagementTest {
   void reportsRatesAndTheirHistory() throws Exception {
     channel.queueDeclare("busy", true, false, false, null);
     for (String path : List.of("queues/%2F/busy", "overview")) {
-      await(
+      Await.strictly(
           "a rate and two samples of " + path,
           () -> {
             publish("", "busy", "m");
@@ -431,7 +431,7 @@ class ManagementTest {
             return details.get("rate").asDouble() > 0 && details.path("avg_rate").asDouble() > 0;
           });
     }
-    await(
+    Await.strictly(
         "the rate to end",
         () -> api.get("queues/%2F/busy").at("/message_stats/publish_details/rate").asDouble() == 0);
   }

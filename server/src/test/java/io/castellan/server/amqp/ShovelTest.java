@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +11,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.config.Plugins;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -72,7 +72,7 @@ class ShovelTest {
 
     set(api, HERE + "'src-queue':'a','dest-exchange':'late'");
     awaitStatus("reason", "no exchange 'late'");
-    await(
+    Await.strictly(
         "several attempts", () -> cluster.server(0).connections().churn().connectionsOpened() > 10);
     // The exchange must route from its first moment.
     api.expect(
@@ -119,7 +119,7 @@ class ShovelTest {
       awaitStatus("blocked_status", "flow");
       lockOutMover();
       if (outage == 0) {
-        await("the first return", () -> channel.messageCount("a") == 3);
+        Await.strictly("the first return", () -> channel.messageCount("a") == 3);
       }
       admitMover();
     }
@@ -140,10 +140,11 @@ class ShovelTest {
     awaitStatus("blocked_status", "flow");
 
     cluster.server(0).connections().close(info -> info.user().equals("none"), "test").get();
-    await("a reconnect", () -> cluster.server(0).connections().churn().connectionsOpened() > 3);
+    Await.strictly(
+        "a reconnect", () -> cluster.server(0).connections().churn().connectionsOpened() > 3);
 
     assertEquals(numbers(0, 5), take("b", 5));
-    await("the shovel to delete itself", () -> api.get("parameters").isEmpty());
+    Await.strictly("the shovel to delete itself", () -> api.get("parameters").isEmpty());
   }
 
   @ParameterizedTest
@@ -206,7 +207,7 @@ class ShovelTest {
     set(api, "'src-uri':'%s','dest-uri':'%1$s',".formatted(uri) + A_TO_B);
     awaitStatus("blocked_status", "blocked");
     long since = System.nanoTime();
-    await("three heartbeats", () -> System.nanoTime() - since > 3_000_000_000L);
+    Await.strictly("three heartbeats", () -> System.nanoTime() - since > 3_000_000_000L);
     assertTrue(status().path("pending").asInt(99) <= 4, status().toString());
     api.expect(204, "DELETE", "node/alarms/disk", "");
 
@@ -285,7 +286,7 @@ class ShovelTest {
     assertEquals(null, channel.basicGet("b", true).getProps().getContentType());
 
     cluster.server(0).management().setPlugins(Set.of());
-    await("its queue to go", () -> api.get("queues").size() == 1);
+    Await.strictly("its queue to go", () -> api.get("queues").size() == 1);
     api.expect(404, "GET", "shovels", "");
   }
 
@@ -293,7 +294,7 @@ class ShovelTest {
   void aDynamicShovelRunsOnOneNodeAndMovesWhenThatGoes() throws Exception {
     start(3, Map.of());
     channel.queueDeclare("a", true, false, false, Map.of("x-queue-type", "quorum"));
-    await("three replicas", () -> api.get("queues/%2F/a").path("online").size() == 3);
+    Await.strictly("three replicas", () -> api.get("queues/%2F/a").path("online").size() == 3);
     set(api, HERE + A_TO_B + ",'dest-queue-args':{'x-queue-type':'quorum'},'prefetch-count':1");
     int first = awaitNode(-1);
     cluster.server(first).drain().get();
@@ -301,7 +302,7 @@ class ShovelTest {
     int second = awaitNode(first);
     cluster.server(first).revive();
     use(first);
-    await("three replicas", () -> api.get("queues/%2F/b").path("online").size() == 3);
+    Await.strictly("three replicas", () -> api.get("queues/%2F/b").path("online").size() == 3);
     assertEquals(1, channel.consumerCount("a"));
 
     publish("a", 0, 90);
@@ -310,7 +311,7 @@ class ShovelTest {
     publish("a", 90, 100);
 
     assertNotEquals(second, awaitNode(second));
-    await("all to be moved", () -> api.get("queues/%2F/a").path("messages").asInt(1) == 0);
+    Await.strictly("all to be moved", () -> api.get("queues/%2F/a").path("messages").asInt(1) == 0);
     assertEquals(
         Set.copyOf(numbers(0, 100)), Set.copyOf(take("b", (int) channel.messageCount("b"))));
     assertEquals(1, api.get("shovels").size());
@@ -318,7 +319,7 @@ class ShovelTest {
 
   private int awaitNode(int not) throws Exception {
     int[] node = {not};
-    await(
+    Await.strictly(
         "the shovel to run elsewhere",
         () -> {
           JsonNode status = status();
@@ -341,7 +342,8 @@ class ShovelTest {
 
   private void awaitStatus(String field, String text) throws Exception {
     try {
-      await(field + " to have " + text, () -> status().path(field).asText().contains(text));
+      Await.strictly(
+          field + " to have " + text, () -> status().path(field).asText().contains(text));
     } catch (AssertionError e) {
       throw new AssertionError(e.getMessage() + " in " + status(), e);
     }
@@ -356,7 +358,7 @@ class ShovelTest {
 
   private List<String> take(String queue, int count) throws Exception {
     List<String> bodies = new ArrayList<>();
-    await(
+    Await.strictly(
         count + " messages",
         () -> {
           for (GetResponse next; (next = channel.basicGet(queue, true)) != null; ) {

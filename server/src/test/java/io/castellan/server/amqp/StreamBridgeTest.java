@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static io.castellan.server.amqp.StreamClients.FIRST;
 import static io.castellan.server.amqp.StreamClients.STREAM;
 import static io.castellan.server.amqp.StreamClients.bootstrap;
@@ -32,6 +31,7 @@ import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.MessageMemory;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -131,9 +131,9 @@ class StreamBridgeTest {
       try (Lease writes = memory.writes.lease(memory.writes.limit())) {
         writes.granted().get();
         channel.basicPublish("", "large", null, new byte[600_000]);
-        await("the write to wait", memory.writes::isContended);
+        Await.strictly("the write to wait", memory.writes::isContended);
       }
-      await("the fetch to wait", memory.deliveries::isContended);
+      Await.strictly("the fetch to wait", memory.deliveries::isContended);
       assertNull(sizes.poll());
     }
     channel.basicPublish("", "large", null, new byte[1]);
@@ -265,7 +265,7 @@ class StreamBridgeTest {
     declare("held", STREAM);
     assertEquals(0, channel.messageCount("held"));
     channel.queueDelete("held");
-    await("the topic to go", () -> !admin.listTopics().names().get().contains("held"));
+    Await.strictly("the topic to go", () -> !admin.listTopics().names().get().contains("held"));
   }
 
   @Test
@@ -276,7 +276,7 @@ class StreamBridgeTest {
         FieldTable.of(
             Map.of("max-age", FieldValue.of("1h"), "max-length-bytes", FieldValue.of(9000)));
     put(new Definition.Policy("/", "short", false, "^kept", "streams", 0, keys));
-    await("the policy", () -> "3600000".equals(config("kept.a").get("retention.ms")));
+    Await.strictly("the policy", () -> "3600000".equals(config("kept.a").get("retention.ms")));
     assertEquals("5000", config("kept.a").get("retention.bytes"));
 
     // Kafka cannot have both kept.a and kept_a.
@@ -321,7 +321,7 @@ class StreamBridgeTest {
 
     long id = requireNonNull(broker().definitions().queue("/", "view")).id();
     channel.queueDelete("view");
-    await("the link to go", () -> broker().definitions().topicLink(id) == null);
+    Await.strictly("the link to go", () -> broker().definitions().topicLink(id) == null);
     assertEquals(3, broker().cluster().partitions("theirs").size());
     assertEquals(config, config("theirs"));
   }
@@ -356,7 +356,7 @@ class StreamBridgeTest {
     admin.createTopics(List.of(new NewTopic("jobs", 1, (short) 1))).all().get();
     numbers(0, 50).forEach(body -> producer.send(new ProducerRecord<>("jobs", body)));
     declare("work", arguments);
-    await("a full queue", () -> channel.messageCount("work") == 20);
+    Await.strictly("a full queue", () -> channel.messageCount("work") == 20);
 
     long limit = broker().alarms().diskLimit();
     broker().alarms().setDiskLimit(Long.MAX_VALUE);
@@ -378,7 +378,7 @@ class StreamBridgeTest {
     publish(channel, "source", numbers(10, 20));
     declare("small", Map.of("x-kafka-topic", "source", "x-max-length-bytes", 7));
     long id = requireNonNull(broker().definitions().queue("/", "small")).id();
-    await(
+    Await.strictly(
         "the offsets",
         () -> requireNonNull(broker().definitions().topicLink(id)).offsets().equals(List.of(3L)));
     assertEquals(3, channel.messageCount("small"));
@@ -431,7 +431,7 @@ class StreamBridgeTest {
     var entry = new AccessControlEntry("User:guest", "*", operation, AclPermissionType.ALLOW);
     admin.createAcls(List.of(new AclBinding(resource, entry))).all().get();
     var local = InetAddress.getLoopbackAddress();
-    await(
+    Await.strictly(
         "the ACL",
         () -> !broker().cluster().isAuthorized("guest", local, LogCluster.Access.WRITE, topic));
   }

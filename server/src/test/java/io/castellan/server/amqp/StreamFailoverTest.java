@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static io.castellan.server.amqp.StreamClients.FIRST;
 import static io.castellan.server.amqp.StreamClients.STREAM;
 import static io.castellan.server.amqp.StreamClients.consume;
@@ -13,6 +12,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -43,7 +43,7 @@ class StreamFailoverTest {
             false,
             Map.of("x-queue-type", "quorum", "x-kafka-topic", "events"));
         publish(channel, "events", numbers(0, 100));
-        await("the feed", () -> channel.messageCount("work") == 100);
+        Await.strictly("the feed", () -> channel.messageCount("work") == 100);
       }
       cluster.stopApp(0);
       cluster.start(0);
@@ -58,12 +58,12 @@ class StreamFailoverTest {
       cluster.start(2);
       LogCluster logs = cluster.broker(1).logCluster();
       for (String topic : List.of("events", "__amqp_quorum", "__amqp_definitions")) {
-        await(
+        Await.strictly(
             "three replicas of " + topic,
             () -> logs.partitions(topic).stream().allMatch(state -> state.isr().size() == 3));
       }
       var metadata = cluster.broker(1).lifecycle().metadataCache();
-      await(
+      Await.strictly(
           "a majority",
           () -> "2".equals(metadata.image().topicConfig("events").get("min.insync.replicas")));
       int leader = logs.partitions("events").get(0).leader();

@@ -1,6 +1,5 @@
 package io.castellan.server.amqp;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static io.castellan.server.amqp.StreamClients.FIRST;
 import static io.castellan.server.amqp.StreamClients.STREAM;
 import static io.castellan.server.amqp.StreamClients.consume;
@@ -21,6 +20,7 @@ import com.rabbitmq.client.Delivery;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -78,7 +78,8 @@ class VhostIsolationTest {
     tenant.getConnection().abort();
     api.expect(204, "DELETE", "vhosts/shop", "");
     api.expect(204, "DELETE", "vhosts/%2F", "");
-    await("the topics to go", () -> broker.definitions().all(TopicLink.class).findAny().isEmpty());
+    Await.strictly(
+        "the topics to go", () -> broker.definitions().all(TopicLink.class).findAny().isEmpty());
   }
 
   @AfterAll
@@ -218,7 +219,7 @@ class VhostIsolationTest {
 
   private void createTopic(String topic) throws Exception {
     broker.cluster().createTopic(topic, 1, 1, Map.of()).get();
-    await("the topic", () -> !broker.cluster().partitions(topic).isEmpty());
+    Await.strictly("the topic", () -> !broker.cluster().partitions(topic).isEmpty());
   }
 
   private TopicLink link(String vhost, String queue) {
@@ -229,7 +230,7 @@ class VhostIsolationTest {
   private void delete(Channel channel, String vhost, String queue) throws Exception {
     long id = link(vhost, queue).queueId();
     channel.queueDelete(queue);
-    await("the link to go", () -> broker.definitions().topicLink(id) == null);
+    Await.strictly("the link to go", () -> broker.definitions().topicLink(id) == null);
   }
 
   /** Returns why an action closed the tenant's channel, and opens another. */

@@ -1,6 +1,5 @@
 package io.castellan.server.amqpnode;
 
-import static io.castellan.server.amqp.AmqpTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -26,6 +25,7 @@ import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BrokerService;
 import io.castellan.server.service.ZooKeeperService;
 import io.castellan.server.startup.ServerConfig;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Files;
@@ -156,13 +156,13 @@ class AmqpNodeTest {
   @Tag("slow")
   void staticPeersFormOneClusterAndReplaceANodeThatLostItsDisk() throws Exception {
     TestNode c = node("c", STATIC_PEERS).launch();
-    await("the first node to listen", c::isListening);
+    Await.strictly("the first node to listen", c::isListening);
     assertTrue(c.get("status").path("booting").asBoolean());
     TestNode b = node("b", STATIC_PEERS).launch();
     TestNode a = node("a", STATIC_PEERS).start();
     b.awaitStart();
     c.awaitStart().publish("quorum", "kept");
-    await("three members", () -> a.cluster("running_nodes").equals("a b c"));
+    Await.strictly("three members", () -> a.cluster("running_nodes").equals("a b c"));
 
     a.close();
     a.variables.put("RABBITMQ_MNESIA_DIR", root.resolve("new disk").toString());
@@ -200,14 +200,14 @@ class AmqpNodeTest {
       "cluster_formation.target_cluster_size_hint = 3"
     };
     TestNode a = node("a", config).launch();
-    await("the first node to listen", a::isListening);
+    Await.strictly("the first node to listen", a::isListening);
     TestNode c = node("c", config).start();
     a.awaitStart().publish("quorum", "kept");
     String probe = "rabbitmqctl eval rabbit_nodes:reached_target_cluster_size().";
     assertTool("0 false", c, probe);
     node("b", config).start();
     assertTool("0 true", c, probe);
-    await("three members", () -> a.cluster("running_nodes").equals("a b c"));
+    Await.strictly("three members", () -> a.cluster("running_nodes").equals("a b c"));
     assertEquals(Roster.FIRST_ID, a.get("status").path("ids").path(c.name).asInt());
 
     drainAndRevive(c, a);
@@ -243,7 +243,7 @@ class AmqpNodeTest {
           node,
           "rabbitmq-queues stream_status --formatter csv s" + i);
     }
-    await("the client to be closed", () -> !client.isOpen());
+    Await.strictly("the client to be closed", () -> !client.isOpen());
     assertTrue(client.getCloseReason().toString().contains("maintenance mode"));
     assertThrows(ConnectException.class, node::connect);
     assertEquals("kept", other.peek("classic"));
@@ -308,7 +308,7 @@ class AmqpNodeTest {
     a.close();
     String port = b.variables.put("RABBITMQ_DIST_PORT", "0");
     assertStartFails(b, "Set RABBITMQ_DIST_PORT=" + port);
-    await("the node to listen", a.launch()::isListening);
+    Await.strictly("the node to listen", a.launch()::isListening);
     assertEquals("a b", a.cluster("nodes"));
     a.command("stop_app");
     a.awaitStart().command("forget_cluster_node?offline=true&node=" + b.name);

@@ -68,6 +68,26 @@ class SourceTreeHygieneTest {
     assertEquals(List.of(), linesWith(leftover, file -> true));
   }
 
+  /** A test waits with {@code Await}, unless the passing of time is itself what it needs. */
+  @Test
+  void everySleepInAModulesTestsHasACommentThatSaysWhy() {
+    Pattern sleep = Pattern.compile("(SECONDS|MINUTES)\\.sleep\\(|\\bpark(Nanos|Until)\\(");
+    List<String> unexplained = new ArrayList<>();
+    for (Path file : files()) {
+      if (file.toString().contains("/src/test/") && !relative(file).startsWith("compat-tests")) {
+        List<String> lines = text(file).lines().toList();
+        for (int i = 1; i < lines.size(); i++) {
+          if (sleep.matcher(lines.get(i)).find() && !lines.get(i - 1).contains("// Sleep ")) {
+            unexplained.add(relative(file) + ":" + (i + 1));
+          }
+        }
+      }
+    }
+
+    assertEquals(
+        List.of(), unexplained, "Use Await, or say why in the line above: // Sleep to ...");
+  }
+
   @Test
   void onlyCommandLineCodePrintsToConsole() {
     Pattern print = Pattern.compile("System\\.(out|err)\\b|\\.printStackTrace\\(\\)");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +56,7 @@ class WebConsoleHostBasedAclTest {
           .get();
     }
     WebConsoleTestClient alice = node.clientOf("alice");
-    WebConsoleTestClient.await(() -> alice.get(TOPIC).status() == 200);
+    Await.strictly(() -> alice.get(TOPIC).status() == 200);
   }
 
   @AfterAll

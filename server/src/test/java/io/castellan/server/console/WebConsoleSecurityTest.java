@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -118,7 +119,7 @@ class WebConsoleSecurityTest {
     WebConsoleTestClient carol = node.client().withBasicAuth("carol", "c:1");
     // Retry the login, because the broker loads a new SCRAM credential only shortly after
     // acknowledging the update.
-    WebConsoleTestClient.await(() -> carol.get("/api/v1/topics").status() != 401);
+    Await.strictly(() -> carol.get("/api/v1/topics").status() != 401);
     assertEquals(0, carol.api("/topics").at("/topics/total").asInt());
   }
 

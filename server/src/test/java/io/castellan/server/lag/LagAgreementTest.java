@@ -1,6 +1,5 @@
 package io.castellan.server.lag;
 
-import static io.castellan.server.console.WebConsoleTestClient.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
+import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -108,7 +108,8 @@ class LagAgreementTest {
 
     try (var consumer = join("crowd-live", "classic", "crowded")) {
       assertFalse(consumer.assignment().isEmpty());
-      await(() -> console.api("/overview").at("/problems/0/subject").asText().equals("crowd-live"));
+      Await.strictly(
+          () -> console.api("/overview").at("/problems/0/subject").asText().equals("crowd-live"));
       assertEquals(8, console.api("/overview").get("problemCount").asInt());
       assertTrue(
           console
@@ -130,8 +131,8 @@ class LagAgreementTest {
             List.of("--bootstrap-server", node.bootstrapServers(), "--group", group), out, out));
     String table = bytes.toString(StandardCharsets.UTF_8).strip();
     assertTrue(table.endsWith(" " + expected), table);
-    await(() -> metric("kafka_consumergroup_lag", group) == expected);
-    await(
+    Await.strictly(() -> metric("kafka_consumergroup_lag", group) == expected);
+    Await.strictly(
         () -> {
           JsonNode values = console.api("/history/lag?group=" + group).at("/series/0/values");
           return values.path(values.size() - 1).asLong(-1) == expected;

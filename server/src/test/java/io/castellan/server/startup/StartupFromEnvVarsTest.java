@@ -13,6 +13,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.FakeContainer;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -165,10 +166,8 @@ class StartupFromEnvVarsTest {
       assertProducesAndConsumes(Map.of());
 
       start(container("kafka2", "/kafka"), broker + "KAFKA_PORT=$OTHER");
-      while (!admin.listTopics().names().get().contains("replicated")) {
-        // If the topic is never created, the test's timeout fails the test.
-        Thread.onSpinWait();
-      }
+      Await.strictly(
+          "the replicated topic", () -> admin.listTopics().names().get().contains("replicated"));
     }
     assertEquals("1\n", Files.readString(zooKeeper.path("/data/myid")));
   }

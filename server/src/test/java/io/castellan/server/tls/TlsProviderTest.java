@@ -19,6 +19,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.tls.TlsEchoServer.Handshake;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -32,6 +33,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.KeyStore;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -443,10 +445,10 @@ class TlsProviderTest {
       assertEquals("CN=rsa", open.getSession().getPeerPrincipal().getName());
       assertTrue(server.nextHandshake().usedBoringSsl());
       Files.copy(directory.resolve("p256"), store, StandardCopyOption.REPLACE_EXISTING);
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-      while (!server.connectFrom(jdk("p256", ""), HOST).peer().equals("CN=p256")) {
-        assertTrue(System.nanoTime() < deadline, "the key store was not reloaded");
-      }
+      Await.strictly(
+          "the reload",
+          Duration.ofSeconds(30),
+          () -> server.connectFrom(jdk("p256", ""), HOST).peer().equals("CN=p256"));
       assertEquals(ANONYMOUS, server.nextHandshake().peer());
       open.getOutputStream().write(7);
       assertEquals(7, open.getInputStream().read());
@@ -463,13 +465,9 @@ class TlsProviderTest {
       assertEquals(FAILED, server.connectFrom(jdk("p256", ""), "a.invalid").peer());
       handshakes.add(server.nextHandshake());
       server.disconnectClients();
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
       for (Handshake handshake : handshakes) {
         var engine = assertInstanceOf(ReferenceCountedOpenSslEngine.class, handshake.engine());
-        while (engine.refCnt() > 0) {
-          assertTrue(System.nanoTime() < deadline, "not released: " + handshake);
-          Thread.onSpinWait();
-        }
+        Await.strictly("the release of " + handshake, () -> engine.refCnt() == 0);
       }
     }
   }

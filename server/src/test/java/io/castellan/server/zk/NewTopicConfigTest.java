@@ -8,6 +8,7 @@ import io.castellan.server.Node;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.broker.RawKafkaClient;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -65,7 +66,7 @@ class NewTopicConfigTest {
           new NewTopic("t", Map.of(0, List.of(1))).configs(Map.of("retention.ms", "-1"));
       admin.createTopics(List.of(topic)).all().get();
 
-      ensemble.await("broker 2 to know the topic", () -> !retention(client).isEmpty());
+      Await.strictly("broker 2 to know the topic", () -> !retention(client).isEmpty());
       assertEquals("-1", retention(client).get(0).value());
     }
   }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashMap;
@@ -114,13 +115,13 @@ class AccessRoutesTest {
           .expect(303);
     }
 
-    WebConsoleTestClient.await(() -> authenticates("dave", "zwëite"));
+    Await.strictly(() -> authenticates("dave", "zwëite"));
     assertFalse(authenticates("dave", "first"));
     browser.get("/access/users").expect(200).expectText("dave");
 
     api.api("DELETE", "/access/users", Map.of("name", "dave", "mechanism", "SCRAM-SHA-256"))
         .expect(200);
-    WebConsoleTestClient.await(() -> !authenticates("dave", "zwëite"));
+    Await.strictly(() -> !authenticates("dave", "zwëite"));
   }
 
   @Test
@@ -225,11 +226,11 @@ class AccessRoutesTest {
     admin.createTopics(List.of(new NewTopic("hidden", 1, (short) 1))).all().get();
     admin.createAcls(List.of(describe)).all().get();
     try {
-      WebConsoleTestClient.await(() -> bob.get(plan).body().contains("the plan leaves them out"));
+      Await.strictly(() -> bob.get(plan).body().contains("the plan leaves them out"));
       assertEquals(0, api.get(plan).expect(200).json().get("warnings").size());
     } finally {
       admin.deleteAcls(List.of(describe.toFilter())).all().get();
-      WebConsoleTestClient.await(() -> bob.get(plan).status() == 403);
+      Await.strictly(() -> bob.get(plan).status() == 403);
     }
   }
 

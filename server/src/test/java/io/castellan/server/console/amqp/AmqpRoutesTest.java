@@ -1,6 +1,5 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.WebConsoleTestClient.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -23,6 +22,7 @@ import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -118,7 +118,7 @@ class AmqpRoutesTest {
     assertEquals(List.of("list.a", "list.b"), queueNames(admin, list));
     assertEquals(List.of("list.c"), queueNames(admin, list + "&page=9"));
     assertEquals(List.of(), queueNames(admin, "/amqp/queues?search=list.&vhost=%2F"));
-    await(() -> queueNames(admin, list + "&sort=ready").get(0).equals("list.b"));
+    Await.strictly(() -> queueNames(admin, list + "&sort=ready").get(0).equals("list.b"));
   }
 
   @Test
@@ -228,7 +228,7 @@ class AmqpRoutesTest {
     publish("dead", "no x-death");
     publish("jobs", "failed");
     channel.basicReject(channel.basicGet("jobs", false).getEnvelope().getDeliveryTag(), false);
-    await(() -> channel.messageCount("dead") == 2);
+    Await.strictly(() -> channel.messageCount("dead") == 2);
 
     JsonNode deadLetter = admin.api(url("/amqp/queues/messages", "dead")).at("/messages/1");
     assertEquals("failed", deadLetter.at("/body/text").asText());
@@ -249,9 +249,10 @@ class AmqpRoutesTest {
     Connection worker = connect(MARKUP);
     worker.createChannel().basicConsume("consumed", false, MARKUP, (tag, message) -> {}, tag -> {});
     String queue = url("/amqp/queues/details", "consumed");
-    await(() -> !admin.api(queue).at("/consumers/items/0/connection").asText().isEmpty());
+    Await.strictly(() -> !admin.api(queue).at("/consumers/items/0/connection").asText().isEmpty());
     String name = admin.api(queue).at("/consumers/items/0/connection").asText();
-    await(() -> admin.api(ConnectionPageRoutes.url(name)).at("/channels/total").asInt() == 1);
+    Await.strictly(
+        () -> admin.api(ConnectionPageRoutes.url(name)).at("/channels/total").asInt() == 1);
 
     WebConsoleTestClient browser = logIn(node.client(), "guest", "guest");
     for (String page : List.of(queue, "/amqp/connections", ConnectionPageRoutes.url(name))) {
@@ -259,7 +260,7 @@ class AmqpRoutesTest {
     }
     browser.get("/amqp/connections/channels").expect(200).expectText(HttpTarget.encode(name));
     admin.api("DELETE", "/amqp/connections", Map.of("name", name)).expect(200);
-    await(() -> !worker.isOpen());
+    Await.strictly(() -> !worker.isOpen());
   }
 
   @Test
@@ -285,7 +286,7 @@ class AmqpRoutesTest {
             "definition",
             Map.of("max-length", "9"));
     send("PUT", "/amqp/admin/policies", policy).expect(200);
-    await(
+    Await.strictly(
         () ->
             admin
                     .api(url("/amqp/queues/details", MARKUP))
@@ -426,7 +427,7 @@ class AmqpRoutesTest {
     publish("charted", "m");
     String chart = UrlBuilder.withParameter("/amqp/history/lengths?queue=charted", "vhost", VHOST);
 
-    await(() -> admin.api(chart).at("/series/0/values").toString().endsWith("1.0]"));
+    Await.strictly(() -> admin.api(chart).at("/series/0/values").toString().endsWith("1.0]"));
   }
 
   @Test

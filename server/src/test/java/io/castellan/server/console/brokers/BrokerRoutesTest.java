@@ -1,6 +1,5 @@
 package io.castellan.server.console.brokers;
 
-import static io.castellan.server.console.WebConsoleTestClient.await;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -13,6 +12,7 @@ import io.castellan.server.Node;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
+import io.castellan.testing.Await;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -89,14 +89,14 @@ class BrokerRoutesTest {
                     directory.resolve("second").toString(),
                     "zookeeper.connect",
                     node.zooKeeperConnect())));
-    await(() -> admin.describeCluster().nodes().get().size() == 2);
+    Await.strictly(() -> admin.describeCluster().nodes().get().size() == 2);
     return broker;
   }
 
   @AfterEach
   void deleteTopics() throws Exception {
     admin.deleteTopics(admin.listTopics().names().get()).all().get();
-    await(() -> console.api("/topics").at("/topics/total").asInt() == 0);
+    Await.strictly(() -> console.api("/topics").at("/topics/total").asInt() == 0);
   }
 
   @AfterAll
@@ -127,17 +127,17 @@ class BrokerRoutesTest {
 
     secondBroker.close();
     try {
-      await(() -> console.api("/brokers").at("/brokers/0/leaders").asInt() == 1);
-      await(() -> !console.api("/brokers").at("/brokers/1/live").asBoolean());
+      Await.strictly(() -> console.api("/brokers").at("/brokers/0/leaders").asInt() == 1);
+      Await.strictly(() -> !console.api("/brokers").at("/brokers/1/live").asBoolean());
       console.get("/brokers/2").expect(200).expectText("This broker is down");
       console.get(REASSIGNMENTS + "/plan").expect(409).expectText("Broker 2 is down");
     } finally {
       secondBroker = startSecondBroker();
     }
-    await(() -> console.api("/brokers").get("electablePartitions").asInt() == 1);
+    Await.strictly(() -> console.api("/brokers").get("electablePartitions").asInt() == 1);
     console.submit("/brokers", "/brokers/leader-elections", Map.of()).expect(303);
 
-    await(() -> partitions("failover").get(0).leader().id() == 2);
+    Await.strictly(() -> partitions("failover").get(0).leader().id() == 2);
   }
 
   @Test
@@ -163,7 +163,7 @@ class BrokerRoutesTest {
           registration.getBytes(StandardCharsets.UTF_8),
           ZooDefs.Ids.OPEN_ACL_UNSAFE,
           CreateMode.EPHEMERAL);
-      await(() -> console.api("/brokers").at("/brokers/2/live").asBoolean());
+      Await.strictly(() -> console.api("/brokers").at("/brokers/2/live").asBoolean());
 
       for (String goal : List.of("", "?drain=1", "?topic=unmeasured&replicationFactor=2")) {
         JsonNode plan = console.api(REASSIGNMENTS + "/plan" + goal);
@@ -173,7 +173,7 @@ class BrokerRoutesTest {
       }
     } finally {
       session.close();
-      await(() -> console.api("/brokers").get("brokers").size() == 2);
+      Await.strictly(() -> console.api("/brokers").get("brokers").size() == 2);
     }
   }
 
@@ -192,8 +192,9 @@ class BrokerRoutesTest {
             .expect(200)
             .body();
 
-    await(() -> "1234".equals(config(ConfigResource.Type.BROKER, "2", "log.cleaner.backoff.ms")));
-    await(() -> "99000".equals(config(ConfigResource.Type.BROKER, "2", "log.roll.ms")));
+    Await.strictly(
+        () -> "1234".equals(config(ConfigResource.Type.BROKER, "2", "log.cleaner.backoff.ms")));
+    Await.strictly(() -> "99000".equals(config(ConfigResource.Type.BROKER, "2", "log.roll.ms")));
     String page = console.get("/brokers/1/configs").expect(200).body();
     assertFalse((result + page).contains("hunter2") || page.contains("encoder-secret"));
     console.get("/brokers/configs").expect(200).expectText("log.roll.ms");
@@ -226,8 +227,8 @@ class BrokerRoutesTest {
         .expect(200);
 
     int moved = plan.at("/moves/items/0/partition").asInt();
-    await(() -> replicas("skewed", moved).equals(List.of(2)));
-    await(() -> admin.listPartitionReassignments().reassignments().get().isEmpty());
+    Await.strictly(() -> replicas("skewed", moved).equals(List.of(2)));
+    Await.strictly(() -> admin.listPartitionReassignments().reassignments().get().isEmpty());
     assertEquals(List.of(1), replicas("skewed", 1 - moved));
     assertEquals(
         moved + ":1",
@@ -272,14 +273,14 @@ class BrokerRoutesTest {
     console
         .api("PUT", REASSIGNMENTS + "/throttle", Map.of("throttleMibPerSecond", 0.002))
         .expect(200);
-    await(
+    Await.strictly(
         () ->
             "2097"
                 .equals(
                     config(ConfigResource.Type.BROKER, "1", "leader.replication.throttled.rate")));
 
     console.api("DELETE", REASSIGNMENTS, Map.of()).expect(200);
-    await(() -> replicas("large", 0).equals(List.of(1)));
+    Await.strictly(() -> replicas("large", 0).equals(List.of(1)));
     awaitNoThrottle("large");
   }
 
@@ -300,7 +301,7 @@ class BrokerRoutesTest {
             Map.of("planId", plan.get("planId"), "throttleMibPerSecond", 9, "batched", true))
         .expect(200);
 
-    await(() -> console.get(REASSIGNMENTS).body().contains("The rebalance is complete."));
+    Await.strictly(() -> console.get(REASSIGNMENTS).body().contains("The rebalance is complete."));
     for (int i = 0; i < 3; i++) {
       boolean moved = plan.at("/moves/items").findValuesAsText("partition").contains("" + i);
       assertEquals(List.of(moved ? 2 : 1), replicas("sized", i));
@@ -327,13 +328,14 @@ class BrokerRoutesTest {
                 "batched",
                 true))
         .expect(200);
-    await(() -> console.get(REASSIGNMENTS).body().contains("Moved 0 of 1 partition"));
+    Await.strictly(() -> console.get(REASSIGNMENTS).body().contains("Moved 0 of 1 partition"));
     console.get(REASSIGNMENTS + "/plan").expect(409).expectText("The drain of broker 1 is running");
 
     console.api("DELETE", REASSIGNMENTS, Map.of()).expect(200);
 
-    await(() -> console.api(REASSIGNMENTS).get("runStatus").asText().contains("has stopped"));
-    await(() -> replicas("slow", 0).equals(List.of(1)));
+    Await.strictly(
+        () -> console.api(REASSIGNMENTS).get("runStatus").asText().contains("has stopped"));
+    Await.strictly(() -> replicas("slow", 0).equals(List.of(1)));
     awaitNoThrottle("slow");
   }
 
@@ -358,8 +360,8 @@ class BrokerRoutesTest {
                 Optional.of(new NewPartitionReassignment(List.of(2)))))
         .all()
         .get();
-    await(() -> replicas("stale", 0).equals(List.of(2)));
-    await(() -> admin.listPartitionReassignments().reassignments().get().isEmpty());
+    Await.strictly(() -> replicas("stale", 0).equals(List.of(2)));
+    Await.strictly(() -> admin.listPartitionReassignments().reassignments().get().isEmpty());
 
     console
         .api(
@@ -388,9 +390,8 @@ class BrokerRoutesTest {
               REASSIGNMENTS,
               Map.of("planId", planId, "topic", "resized", "replicationFactor", factor))
           .expect(200);
-      WebConsoleTestClient.await(
-          () -> console.get(plan + factor).json().at("/moves/total").asInt(-1) == 0);
-      WebConsoleTestClient.await(
+      Await.strictly(() -> console.get(plan + factor).json().at("/moves/total").asInt(-1) == 0);
+      Await.strictly(
           () ->
               replicas("resized", 0).equals(List.of(1, 2).subList(0, factor))
                   && replicas("resized", 1).equals(List.of(2, 1).subList(0, factor)));
@@ -409,7 +410,7 @@ class BrokerRoutesTest {
   }
 
   private static void awaitNoThrottle(String topic) throws Exception {
-    await(
+    Await.strictly(
         () ->
             ""
                 .equals(
@@ -417,13 +418,14 @@ class BrokerRoutesTest {
                         ConfigResource.Type.TOPIC,
                         topic,
                         "leader.replication.throttled.replicas")));
-    await(() -> console.get(REASSIGNMENTS).body().contains("and replication is not throttled"));
+    Await.strictly(
+        () -> console.get(REASSIGNMENTS).body().contains("and replication is not throttled"));
   }
 
   private static void create(String topic, Map<Integer, List<Integer>> assignment)
       throws Exception {
     admin.createTopics(List.of(new NewTopic(topic, assignment))).all().get();
-    await(
+    Await.strictly(
         () ->
             console
                 .get("/api/v1/topics/" + topic)

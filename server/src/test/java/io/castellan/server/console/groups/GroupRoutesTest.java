@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
+import io.castellan.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -141,8 +142,7 @@ class GroupRoutesTest {
       producer.commitTransaction();
     }
     commit("after-transaction", "payments", 1);
-    WebConsoleTestClient.await(
-        () -> console.api("/groups/after-transaction").get("lag").asInt() == 1);
+    Await.strictly(() -> console.api("/groups/after-transaction").get("lag").asInt() == 1);
 
     assertEquals(List.of("0"), console.api("/groups/after-transaction").findValuesAsText("lagMs"));
   }
@@ -211,7 +211,7 @@ class GroupRoutesTest {
 
       String former = "former-" + protocol;
       admin.createTopics(List.of(topic(former, 1))).all().get();
-      WebConsoleTestClient.await(() -> console.get("/api/v1/topics/" + former).status() == 200);
+      Await.strictly(() -> console.get("/api/v1/topics/" + former).status() == 200);
       consumer.commitSync(
           Map.of(
               new TopicPartition("orders", 0),
@@ -378,8 +378,7 @@ class GroupRoutesTest {
         .all()
         .get();
     WebConsoleTestClient alice = node.clientOf("alice");
-    WebConsoleTestClient.await(
-        () -> alice.api("/groups").findValuesAsText("lag").equals(List.of("6")));
+    Await.strictly(() -> alice.api("/groups").findValuesAsText("lag").equals(List.of("6")));
 
     JsonNode partition = alice.api("/groups/watched").at("/partitions/items/0");
     assertTrue(partition.get("lagEstimated").asBoolean());

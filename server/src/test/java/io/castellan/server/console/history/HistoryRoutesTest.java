@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -65,7 +66,7 @@ class HistoryRoutesTest {
                 "castellan.console.history.interval.ms",
                 "1000"));
     superUser = node.clientOf("admin");
-    WebConsoleTestClient.await(() -> latest(superUser, "live_brokers").containsKey("Live brokers"));
+    Await.strictly(() -> latest(superUser, "live_brokers").containsKey("Live brokers"));
     try (Admin admin = node.admin();
         var producer =
             new KafkaProducer<>(
@@ -102,7 +103,7 @@ class HistoryRoutesTest {
           .all()
           .get();
     }
-    WebConsoleTestClient.await(
+    Await.strictly(
         () -> latest(superUser, "lag?topic=orders").equals(Map.of(GROUP, 7.0, "audit", 100.0)));
   }
 
@@ -114,7 +115,7 @@ class HistoryRoutesTest {
   @Test
   void chartedRatesAddUpToProducedRecordsAndBytes() throws Exception {
     long size = Files.size(directory.resolve("kafka/orders-0/00000000000000000000.log"));
-    WebConsoleTestClient.await(
+    Await.strictly(
         () -> latest(superUser, "size?topic=orders").equals(Map.of("Size", (double) size)));
 
     assertEquals(100, integral("records_in?topic=orders"), 0.1);
@@ -132,7 +133,7 @@ class HistoryRoutesTest {
                 "reader", Map.of(new TopicPartition("payroll", 0), new OffsetAndMetadata(offset)))
             .all()
             .get();
-        WebConsoleTestClient.await(
+        Await.strictly(
             () -> latest(superUser, "lag?group=reader").equals(Map.of("Total", 100.0 - offset)));
       }
 
@@ -142,7 +143,7 @@ class HistoryRoutesTest {
       assertFalse(latest(node.clientOf("alice"), "records_out").containsKey("reader"));
 
       admin.deleteConsumerGroups(List.of("reader")).all().get();
-      WebConsoleTestClient.await(() -> !latest(superUser, "lag").containsKey("reader"));
+      Await.strictly(() -> !latest(superUser, "lag").containsKey("reader"));
     }
   }
 
@@ -237,7 +238,7 @@ class HistoryRoutesTest {
       assertFalse(Files.exists(journal));
 
       admin.createTopics(List.of(new NewTopic("first", 1, (short) 1))).all().get();
-      WebConsoleTestClient.await(() -> journal.toFile().length() > 0);
+      Await.strictly(() -> journal.toFile().length() > 0);
     }
   }
 

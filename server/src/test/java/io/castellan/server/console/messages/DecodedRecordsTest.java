@@ -14,6 +14,7 @@ import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.ApiJson;
 import io.castellan.server.http.AuthorizationHeader;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -385,7 +386,7 @@ class DecodedRecordsTest {
         new AccessControlEntry("User:" + user, "*", AclOperation.READ, AclPermissionType.ALLOW);
     admin.createAcls(List.of(new AclBinding(resource, entry))).all().get();
     WebConsoleTestClient client = node.clientOf(user);
-    WebConsoleTestClient.await(() -> client.get("/api/v1/topics/" + topic).status() == 200);
+    Await.strictly(() -> client.get("/api/v1/topics/" + topic).status() == 200);
     return client;
   }
 
@@ -443,7 +444,7 @@ class DecodedRecordsTest {
   }
 
   private static void awaitLeaders(String topic, int partitions) throws Exception {
-    WebConsoleTestClient.await(
+    Await.strictly(
         () -> {
           JsonNode page = console.api("/topics/" + topic + "/messages");
           return page.get("warnings").isEmpty() && page.get("partitions").asInt() == partitions;

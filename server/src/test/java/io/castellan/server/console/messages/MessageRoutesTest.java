@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -303,9 +304,8 @@ class MessageRoutesTest {
         .get();
     WebConsoleTestClient alice = node.clientOf("alice");
     WebConsoleTestClient bob = node.clientOf("bob");
-    WebConsoleTestClient.await(() -> bob.get("/api/v1/topics/private").status() == 200);
-    WebConsoleTestClient.await(
-        () -> alice.get("/api/v1/topics/private/messages").body().contains("secret"));
+    Await.strictly(() -> bob.get("/api/v1/topics/private").status() == 200);
+    Await.strictly(() -> alice.get("/api/v1/topics/private/messages").body().contains("secret"));
 
     alice.api("POST", "/topics/private/messages", Map.of("value", "x")).expect(403);
     for (String path : List.of("", "/0/0", "/0/0/value", "/export/csv")) {
@@ -368,8 +368,7 @@ class MessageRoutesTest {
 
   private static void create(String topic, int partitions) throws Exception {
     console.api("POST", "/topics", Map.of("name", topic, "partitions", partitions)).expect(200);
-    WebConsoleTestClient.await(
-        () -> console.api("/topics/" + topic + "/messages").get("warnings").isEmpty());
+    Await.strictly(() -> console.api("/topics/" + topic + "/messages").get("warnings").isEmpty());
   }
 
   private static void send(String topic, String value) throws Exception {

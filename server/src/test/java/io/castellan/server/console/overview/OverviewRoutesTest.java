@@ -1,6 +1,5 @@
 package io.castellan.server.console.overview;
 
-import static io.castellan.server.console.WebConsoleTestClient.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.Node;
-import io.castellan.server.amqp.AmqpTestCluster;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.console.ConsoleOptions;
 import io.castellan.server.console.ConsoleServer;
@@ -18,6 +16,7 @@ import io.castellan.server.console.alerts.WebhookReceiver;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -100,7 +99,7 @@ class OverviewRoutesTest {
             .createTopics(List.of(strict, new NewTopic("single", Map.of(0, List.of(2)))))
             .all()
             .get();
-        await(() -> console.api("/overview").at("/kafka/partitions").asInt() == 2);
+        Await.strictly(() -> console.api("/overview").at("/kafka/partitions").asInt() == 2);
       }
 
       awaitProblems(
@@ -192,7 +191,7 @@ class OverviewRoutesTest {
       var late =
           new ObjectName(
               "kafka.server:type=ReplicaManager,name=PartitionsWithLateTransactionsCount");
-      AmqpTestCluster.await(
+      Await.strictly(
           "a late transaction",
           () -> beans.isRegistered(late) && !beans.getAttribute(late, "Value").equals(0));
       assertEquals(1, beans.getAttribute(late, "Value"));
@@ -235,7 +234,7 @@ class OverviewRoutesTest {
       assertEquals("Group " + group + " is 3 records behind", firing.get("summary").asText());
 
       WebConsoleTestClient administrator = node.client().logIn("admin", "admin-secret");
-      await(() -> administrator.get("/").body().contains("Firing"));
+      Await.strictly(() -> administrator.get("/").body().contains("Firing"));
       String page = administrator.get("/").expectText("&lt;b&gt;billing").body();
       assertFalse(page.contains(group) || page.contains(WebhookReceiver.SECRET_PATH), page);
       assertFalse(node.clientOf("admin").api("/brokers/1/configs").toString().contains("s3cr3t"));
@@ -248,10 +247,10 @@ class OverviewRoutesTest {
 
       allowBobToDescribe(admin, ResourceType.CLUSTER, "kafka-cluster");
       allowBobToDescribe(admin, ResourceType.TOPIC, "invoices");
-      await(() -> node.clientOf("bob").api("/overview").at("/kafka/topics").asInt() == 1);
+      Await.strictly(() -> node.clientOf("bob").api("/overview").at("/kafka/topics").asInt() == 1);
       assertEquals(0, node.clientOf("bob").api("/overview").at("/alerts/current").size());
       allowBobToDescribe(admin, ResourceType.GROUP, group);
-      await(() -> node.clientOf("bob").api("/overview").at("/alerts/current").size() == 1);
+      Await.strictly(() -> node.clientOf("bob").api("/overview").at("/alerts/current").size() == 1);
 
       commit(admin, group, 3);
       JsonNode resolved = webhook.take().body();
@@ -362,7 +361,7 @@ class OverviewRoutesTest {
 
   private static void awaitProblems(WebConsoleTestClient console, String... kinds)
       throws Exception {
-    await(() -> problemKinds(console).equals(List.of(kinds)));
+    Await.strictly(() -> problemKinds(console).equals(List.of(kinds)));
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.castellan.server.console.topics;
 
-import static io.castellan.server.console.WebConsoleTestClient.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -53,7 +53,7 @@ class TieredTopicPagesTest {
       }
 
       // Of each partition's four segments, three are uploaded and two stay.
-      await(
+      Await.strictly(
           () -> {
             JsonNode topic = console.api("/topics/t");
             return topic.findValuesAsText("localStartOffset").equals(List.of("2", "2"))
@@ -67,7 +67,7 @@ class TieredTopicPagesTest {
       console.api("DELETE", "/topics/__remote_log_metadata", Map.of()).expect(400);
 
       // The first read uses up the quota, so the broker answers the next ones without records.
-      await(() -> offsets(console, FIRST + 0).equals(List.of("0")));
+      Await.strictly(() -> offsets(console, FIRST + 0).equals(List.of("0")));
       JsonNode throttled = console.api(FIRST + 1);
       assertEquals(0, throttled.get("messages").size());
       assertTrue(
@@ -75,8 +75,8 @@ class TieredTopicPagesTest {
       console
           .api("PUT", "/brokers/1/configs/" + QUOTA, Map.of("value", "" + Long.MAX_VALUE))
           .expect(200);
-      await(() -> offsets(console, FIRST + 1).equals(List.of("0")));
-      await(
+      Await.strictly(() -> offsets(console, FIRST + 1).equals(List.of("0")));
+      Await.strictly(
           () ->
               offsets(console, "/topics/t/messages?time=2500&limit=1&partition=1")
                   .equals(List.of("1")));
@@ -84,14 +84,14 @@ class TieredTopicPagesTest {
       Path moved = Files.move(store, dir.resolve("moved"));
       Files.createFile(store);
       producer.send(new ProducerRecord<>("t", 0, "k", VALUE)).get();
-      await(() -> isFailing(console));
+      Await.strictly(() -> isFailing(console));
       console
           .get("/")
           .expectText("Tiered storage is failing on broker 1")
           .expectText(store.toString());
       Files.delete(store);
       Files.move(moved, store);
-      await(() -> !isFailing(console));
+      Await.strictly(() -> !isFailing(console));
     }
   }
 

@@ -13,6 +13,7 @@ import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.lane.ManualClock;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -75,6 +76,6 @@ class AuthenticatorTest {
     // Wait until the new password works. The broker acknowledges the change shortly before it loads
     // the new credential.
     WebConsoleTestClient carol = node.client().withBasicAuth("carol", password);
-    WebConsoleTestClient.await(() -> carol.get("/api/v1/topics").status() != 401);
+    Await.strictly(() -> carol.get("/api/v1/topics").status() != 401);
   }
 }

@@ -8,6 +8,7 @@ import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.zk.TestEnsemble;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +52,7 @@ class FourLetterWordWebPagesTest {
         assertEquals(
             List.of(session),
             console.api("/zookeeper/watches?search=/lock").findValuesAsText("session"));
-        WebConsoleTestClient.await(
+        Await.strictly(
             () ->
                 console
                     .api("/zookeeper/ephemerals")

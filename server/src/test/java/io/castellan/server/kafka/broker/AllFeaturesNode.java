@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.Node;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,7 +69,7 @@ public final class AllFeaturesNode implements AutoCloseable {
               .configs(Map.of("remote.storage.enable", "true", "local.retention.ms", "1"));
       admin.createTopics(List.of(topic)).all().get();
       producer.send(new ProducerRecord<>(partition.topic(), "value")).get();
-      await(
+      Await.strictly(
           () ->
               admin
                       .listOffsets(Map.of(partition, OffsetSpec.earliestLocal()))

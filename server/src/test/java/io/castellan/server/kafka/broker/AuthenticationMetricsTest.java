@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.metrics.prometheus.PrometheusSample;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
@@ -35,7 +36,7 @@ class AuthenticationMetricsTest {
       assertEquals(0, count(cluster, "failed"));
 
       assertThrows(ExecutionException.class, () -> describeCluster("wrong"));
-      ThreeBrokerTestCluster.await(() -> count(cluster, "failed") >= 1);
+      Await.strictly(() -> count(cluster, "failed") >= 1);
     }
   }
 

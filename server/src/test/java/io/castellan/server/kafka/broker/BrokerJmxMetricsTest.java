@@ -3,12 +3,11 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 import org.apache.kafka.clients.admin.Admin;
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the broker's MBeans for groups, client quotas and common alerts. */
 class BrokerJmxMetricsTest {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final String FETCHERS = "kafka.server:type=ReplicaFetcherManager,";
   private static final String VERIFICATIONS =
       "kafka.server:type=AddPartitionsToTxnManager,name=Verification";
@@ -60,29 +58,24 @@ class BrokerJmxMetricsTest {
               "g", Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(2)))
           .all()
           .get();
-      assertEquals(3L, await(GROUPS + "ConsumerGroup,name=Lag,group=g,topic=t", "Value", 3L));
-      assertEquals(1, await(GROUPS + "GroupMetadataManager,name=NumGroupsEmpty", "Value", 1));
-      assertEquals(1, await(GROUPS + "GroupMetadataManager,name=NumOffsets", "Value", 1));
-      assertEquals(
-          0,
-          await(
-              "kafka.server:type=ReplicaManager,name=PartitionsWithLateTransactionsCount",
-              "Value",
-              0));
-      assertEquals(0L, await(FETCHERS + "name=MaxLag,clientId=Replica", "Value", 0L));
-      assertEquals(
-          0L, await("kafka.server:type=ReplicaManager,name=IsrShrinksPerSec", "Count", 0L));
+      awaitValue(GROUPS + "ConsumerGroup,name=Lag,group=g,topic=t", "Value", 3L);
+      awaitValue(GROUPS + "GroupMetadataManager,name=NumGroupsEmpty", "Value", 1);
+      awaitValue(GROUPS + "GroupMetadataManager,name=NumOffsets", "Value", 1);
+      awaitValue(
+          "kafka.server:type=ReplicaManager,name=PartitionsWithLateTransactionsCount", "Value", 0);
+      awaitValue(FETCHERS + "name=MaxLag,clientId=Replica", "Value", 0L);
+      awaitValue("kafka.server:type=ReplicaManager,name=IsrShrinksPerSec", "Count", 0L);
       String coordinator = "kafka.server:type=group-coordinator-metrics";
-      assertEquals(1.0, await(coordinator, "offset-commit-count", 1.0));
-      assertEquals(0.0, await(coordinator, "group-completed-rebalance-count", 0.0));
+      awaitValue(coordinator, "offset-commit-count", 1.0);
+      awaitValue(coordinator, "group-completed-rebalance-count", 0.0);
       assertTrue((double) beans.getAttribute(new ObjectName(coordinator), LOADS) >= 0);
       String quotaBean = "kafka.server:type=Produce,client-id=\"a,b\"";
-      assertEquals(0.0, await(quotaBean, "throttle-time", 0.0));
+      awaitValue(quotaBean, "throttle-time", 0.0);
       assertTrue((double) beans.getAttribute(new ObjectName(quotaBean), "byte-rate") > 0);
-      assertEquals(0.0, await("kafka.server:type=Produce", "queue-size", 0.0));
-      assertEquals(0.0, await("kafka.server:type=Request", "exempt-request-time", 0.0));
-      assertEquals(0L, await(VERIFICATIONS + "FailureRate", "Count", 0L));
-      assertEquals(0L, await(VERIFICATIONS + "TimeMs", "Count", 0L));
+      awaitValue("kafka.server:type=Produce", "queue-size", 0.0);
+      awaitValue("kafka.server:type=Request", "exempt-request-time", 0.0);
+      awaitValue(VERIFICATIONS + "FailureRate", "Count", 0L);
+      awaitValue(VERIFICATIONS + "TimeMs", "Count", 0L);
     }
   }
 
@@ -104,42 +97,30 @@ class BrokerJmxMetricsTest {
                 new ByteArraySerializer(),
                 new ByteArraySerializer())) {
       producer.send(new ProducerRecord<>("t", new byte[1000])).get();
-      assertEquals(0L, await(controller + "UncleanLeaderElectionsPerSec", "Count", 0L));
+      awaitValue(controller + "UncleanLeaderElectionsPerSec", "Count", 0L);
       String elections = controller + "LeaderElectionRateAndTimeMs";
-      assertEquals(0.0, await(elections, "99thPercentile", 0.0));
-      assertEquals(0L, await(elections, "Count", 0L));
-      assertEquals(0, await(replicas + "OfflineReplicaCount", "Value", 0));
-      assertEquals(0, await(replicas + "ReassigningPartitions", "Value", 0));
-      assertEquals(1L, await(topics + "TotalProduceRequestsPerSec", "Count", 1L));
-      assertEquals(0L, await(topics + "TotalFetchRequestsPerSec", "Count", 0L));
+      awaitValue(elections, "99thPercentile", 0.0);
+      awaitValue(elections, "Count", 0L);
+      awaitValue(replicas + "OfflineReplicaCount", "Value", 0);
+      awaitValue(replicas + "ReassigningPartitions", "Value", 0);
+      awaitValue(topics + "TotalProduceRequestsPerSec", "Count", 1L);
+      awaitValue(topics + "TotalFetchRequestsPerSec", "Count", 0L);
       if (SingleBrokerTestCluster.usesZooKeeper()) {
-        assertEquals("CONNECTED", await(session + "SessionState", "Value", "CONNECTED"));
-        assertEquals(0L, await(session + "ZooKeeperExpiresPerSec", "Count", 0L));
+        awaitValue(session + "SessionState", "Value", "CONNECTED");
+        awaitValue(session + "ZooKeeperExpiresPerSec", "Count", 0L);
       }
       ObjectName pool =
           new ObjectName(
               "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent");
-      long startNanos = System.nanoTime();
-      double idle = 0;
-      while (idle == 0 && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
-        idle = (double) beans.getAttribute(pool, "OneMinuteRate");
-        TimeUnit.MILLISECONDS.sleep(20);
-      }
+      Await.strictly(
+          "the first sample", () -> (double) beans.getAttribute(pool, "OneMinuteRate") != 0);
+      double idle = (double) beans.getAttribute(pool, "OneMinuteRate");
       assertTrue(idle > 0.1 && idle <= 1, "idle: " + idle);
     }
   }
 
-  /** Waits until an attribute has the expected value, and returns the last value read. */
-  private Object await(String bean, String attribute, Object expected) throws Exception {
-    long startNanos = System.nanoTime();
-    Object last = "no bean";
-    while (!last.equals(expected) && System.nanoTime() - startNanos < TIMEOUT_NANOS) {
-      try {
-        last = beans.getAttribute(new ObjectName(bean), attribute);
-      } catch (JMException notRegistered) {
-        TimeUnit.MILLISECONDS.sleep(20);
-      }
-    }
-    return last;
+  private void awaitValue(String bean, String attribute, Object expected) {
+    Await.eventually(
+        () -> assertEquals(expected, beans.getAttribute(new ObjectName(bean), attribute), bean));
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.metrics.prometheus.PrometheusSample;
+import io.castellan.testing.Await;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -122,7 +123,7 @@ class BrokerTrafficMetricsTest {
       transactional.commitTransaction();
     }
     // The commit marker counts as a record, as in Apache Kafka.
-    ThreeBrokerTestCluster.await(() -> sum(TOPICS + "messagesin_total", "topic", "txn") == 2);
+    Await.strictly(() -> sum(TOPICS + "messagesin_total", "topic", "txn") == 2);
   }
 
   @Test
@@ -149,12 +150,12 @@ class BrokerTrafficMetricsTest {
     createTopic("idle", Map.of());
     String purgatory = "kafka_server_delayedoperationpurgatory_purgatorysize";
     try (KafkaConsumer<byte[], byte[]> consumer = consumerAt("idle", 0)) {
-      ThreeBrokerTestCluster.await(
+      Await.strictly(
           () ->
               consumer.poll(Duration.ofMillis(20)).isEmpty()
                   && sum(purgatory, "delayedOperation", "Fetch") == 1);
     }
-    ThreeBrokerTestCluster.await(() -> sum(purgatory, "delayedOperation", "Fetch") == 0);
+    Await.strictly(() -> sum(purgatory, "delayedOperation", "Fetch") == 0);
   }
 
   @Test
@@ -168,7 +169,7 @@ class BrokerTrafficMetricsTest {
       send("compacted", new byte[1], 400_000);
     }
     assertTrue(sum(flushes) >= flushesBefore + 5);
-    ThreeBrokerTestCluster.await(
+    Await.strictly(
         () -> {
           double retainedPercent = sum("kafka_log_logcleaner_cleaner_recopy_percent");
           return retainedPercent > 0 && retainedPercent < 100;
@@ -185,14 +186,13 @@ class BrokerTrafficMetricsTest {
     createTopic("doomed", Map.of());
     send("doomed", null, 10);
     ObjectName topicMBeans = new ObjectName("kafka.*:name=*,topic=doomed,*");
-    ThreeBrokerTestCluster.await(() -> !mbeans.queryNames(topicMBeans, null).isEmpty());
+    Await.strictly(() -> !mbeans.queryNames(topicMBeans, null).isEmpty());
     assertTrue(hasSeries("doomed"));
     ObjectName total = new ObjectName("kafka.server:type=BrokerTopicMetrics,name=MessagesInPerSec");
     Object totalBefore = mbeans.getAttribute(total, "Count");
 
     admin.deleteTopics(List.of("doomed")).all().get();
-    ThreeBrokerTestCluster.await(
-        () -> !hasSeries("doomed") && mbeans.queryNames(topicMBeans, null).isEmpty());
+    Await.strictly(() -> !hasSeries("doomed") && mbeans.queryNames(topicMBeans, null).isEmpty());
     assertEquals(totalBefore, mbeans.getAttribute(total, "Count"));
   }
 

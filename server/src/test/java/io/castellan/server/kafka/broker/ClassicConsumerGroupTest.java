@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -86,7 +87,7 @@ class ClassicConsumerGroupTest {
             committed.set(offsets);
             failed.set(error);
           });
-      await(() -> committed.get() != null, member);
+      pollUntil(() -> committed.get() != null, member);
       assertEquals(null, failed.get());
     }
     assertEquals(Map.of("resume-0", 7L, "resume-1", 7L), committed("resume"));
@@ -106,14 +107,14 @@ class ClassicConsumerGroupTest {
             "partition.assignment.strategy",
             "org.apache.kafka.clients.consumer." + assignor + "Assignor");
     try (TestConsumer first = new TestConsumer(name, name, config)) {
-      await(() -> first.partitionCount() == 4, first);
+      pollUntil(() -> first.partitionCount() == 4, first);
       try (TestConsumer second = new TestConsumer(name, name, config)) {
-        await(() -> first.partitionCount() == 2 && second.partitionCount() == 2, first, second);
+        pollUntil(() -> first.partitionCount() == 2 && second.partitionCount() == 2, first, second);
         Set<TopicPartition> all = new HashSet<>(first.consumer.assignment());
         all.addAll(second.consumer.assignment());
         assertEquals(4, all.size());
       }
-      await(() -> first.partitionCount() == 4, first);
+      pollUntil(() -> first.partitionCount() == 4, first);
     }
   }
 
@@ -128,13 +129,13 @@ class ClassicConsumerGroupTest {
             "heartbeat.interval.ms", "200");
     try (TestConsumer survivor = new TestConsumer("vanish", "vanish", Map.of())) {
       try (TestConsumer departing = new TestConsumer("vanish", "vanish", staticConfig)) {
-        await(
+        pollUntil(
             () -> survivor.partitionCount() == 1 && departing.partitionCount() == 1,
             survivor,
             departing);
       }
       assertEquals(1, survivor.partitionCount());
-      await(() -> survivor.partitionCount() == 2, survivor);
+      pollUntil(() -> survivor.partitionCount() == 2, survivor);
     }
   }
 
@@ -146,7 +147,7 @@ class ClassicConsumerGroupTest {
         new TestConsumer("static", "static", Map.of("group.instance.id", "a"))) {
       Set<TopicPartition> before;
       try (TestConsumer bounced = new TestConsumer("static", "static", staticConfig)) {
-        await(
+        pollUntil(
             () -> survivor.partitionCount() == 1 && bounced.partitionCount() == 1,
             survivor,
             bounced);
@@ -154,7 +155,7 @@ class ClassicConsumerGroupTest {
       }
       int generation = survivor.consumer.groupMetadata().generationId();
       try (TestConsumer restarted = new TestConsumer("static", "static", staticConfig)) {
-        await(() -> restarted.partitionCount() == 1, restarted);
+        pollUntil(() -> restarted.partitionCount() == 1, restarted);
         assertEquals(before, restarted.consumer.assignment());
         assertEquals(generation, restarted.consumer.groupMetadata().generationId());
       }
@@ -168,9 +169,9 @@ class ClassicConsumerGroupTest {
     try (TestConsumer member =
         new TestConsumer("pattern", null, Map.of("metadata.max.age.ms", "300"))) {
       member.consumer.subscribe(Pattern.compile("pattern-.*"));
-      await(() -> member.partitionCount() == 1, member);
+      pollUntil(() -> member.partitionCount() == 1, member);
       createTopicWithRecords("pattern-2", 1, 3);
-      await(() -> member.partitionCount() == 2, member);
+      pollUntil(() -> member.partitionCount() == 2, member);
       assertEquals(3, member.readUntil(3).size());
     }
   }
@@ -304,7 +305,7 @@ class ClassicConsumerGroupTest {
      * returns them.
      */
     List<String> readUntil(int count) {
-      await(() -> read.size() >= count, this);
+      pollUntil(() -> read.size() >= count, this);
       poll();
       assertEquals(count, read.size());
       return read;
@@ -317,20 +318,17 @@ class ClassicConsumerGroupTest {
   }
 
   /** Polls the members in turn until the condition holds. */
-  private static void await(BooleanSupplier condition, TestConsumer... members) {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertTrue(
-          System.nanoTime() < deadline,
-          () ->
-              List.of(members).stream()
-                  .map(member -> member.consumer.assignment() + " read " + member.read.size())
-                  .toList()
-                  .toString());
-      for (TestConsumer member : members) {
-        member.poll();
-      }
-    }
+  private static void pollUntil(BooleanSupplier condition, TestConsumer... members) {
+    Await.strictly(
+        "the members",
+        TIMEOUT,
+        () -> {
+          if (condition.getAsBoolean()) {
+            return true;
+          }
+          List.of(members).forEach(TestConsumer::poll);
+          return false;
+        });
   }
 
   private void createTopicWithRecords(String topic, int partitions, int records) throws Exception {
@@ -363,13 +361,8 @@ class ClassicConsumerGroupTest {
     return committed;
   }
 
-  private void awaitCommitted(String group, Map<String, Long> expected) throws Exception {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    Map<String, Long> seen = committed(group);
-    while (!seen.equals(expected) && System.nanoTime() < deadline) {
-      seen = committed(group);
-    }
-    assertEquals(expected, seen);
+  private void awaitCommitted(String group, Map<String, Long> expected) {
+    Await.strictly("the offsets " + expected, TIMEOUT, () -> committed(group).equals(expected));
   }
 
   private void alter(String group, Map<String, Long> offsets) throws Exception {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.testing.Await;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -145,7 +146,7 @@ class ClientQuotaThrottlingTest {
             settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       member.subscribe(List.of("t"));
       List<Optional<Short>> deliveries = new ArrayList<>();
-      ThreeBrokerTestCluster.await(
+      Await.strictly(
           () -> {
             member
                 .poll(Duration.ofMillis(100))

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.metrics.PrometheusAddress;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that the metrics a producer pushes (KIP-714) appear on the broker's metrics endpoint. */
 @Tag("both-modes")
 class ClientTelemetryExportTest {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
 
   @Test
   void exportsMetricsPushedBySubscribedClient(@TempDir Path dir) throws Exception {
@@ -33,13 +33,13 @@ class ClientTelemetryExportTest {
       subscribe(settings);
       try (KafkaProducer<byte[], byte[]> producer =
           new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
-        long deadline = System.nanoTime() + TIMEOUT_NANOS;
-        String scrape = "";
-        while (!scrape.contains("org_apache_kafka_producer_")) {
-          assertTrue(System.nanoTime() < deadline, scrape);
-          producer.send(new ProducerRecord<>("t", new byte[10])).get(60, TimeUnit.SECONDS);
-          scrape = PrometheusScraper.scrape(port);
-        }
+        Await.strictly(
+            "the producer's metrics",
+            () -> {
+              producer.send(new ProducerRecord<>("t", new byte[10])).get(60, TimeUnit.SECONDS);
+              return PrometheusScraper.scrape(port).contains("org_apache_kafka_producer_");
+            });
+        String scrape = PrometheusScraper.scrape(port);
         assertTrue(scrape.contains("client_instance_id=\""), scrape);
       }
     } finally {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -15,8 +16,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ConsumerLagToolTest {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   @TempDir Path dir;
 
@@ -88,22 +86,21 @@ class ConsumerLagToolTest {
               },
               "watch");
       watch.start();
-      await(output, text -> text.matches("(?s).*slow +t +8\\s.*"));
+      Await.eventually(
+          () ->
+              assertTrue(
+                  output.toString(StandardCharsets.UTF_8).matches("(?s).*slow +t +8\\s.*"),
+                  output::toString));
       broker.restart();
       output.reset();
-      await(output, text -> text.matches("(?s).*slow +t +8\\s.*"));
+      Await.eventually(
+          () ->
+              assertTrue(
+                  output.toString(StandardCharsets.UTF_8).matches("(?s).*slow +t +8\\s.*"),
+                  output::toString));
       assertTrue(watch.isAlive());
       watch.interrupt();
       watch.join();
-    }
-  }
-
-  private static void await(ByteArrayOutputStream output, Predicate<String> condition)
-      throws InterruptedException {
-    long startNanos = System.nanoTime();
-    while (!condition.test(output.toString(StandardCharsets.UTF_8))) {
-      assertTrue(System.nanoTime() - startNanos < TIMEOUT_NANOS, output::toString);
-      TimeUnit.MILLISECONDS.sleep(20);
     }
   }
 

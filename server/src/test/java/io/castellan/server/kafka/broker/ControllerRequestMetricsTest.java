@@ -14,6 +14,7 @@ import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -49,7 +50,7 @@ class ControllerRequestMetricsTest {
       assertEquals(1, successes(controller, "CreateTopics"));
       assertEquals(0, successes(broker.metrics(), "BrokerHeartbeat"));
       assertTrue(successes(controller, "BrokerHeartbeat") > 0);
-      ThreeBrokerTestCluster.await(() -> remoteFetchMicros(controller) > 0);
+      Await.strictly(() -> remoteFetchMicros(controller) > 0);
     }
   }
 
@@ -95,7 +96,7 @@ class ControllerRequestMetricsTest {
         assertTrue(Pattern.compile("\nkafka_server_" + series).matcher(text).find(), series);
       }
       ObjectName raft = new ObjectName("kafka.server:type=raft-metrics");
-      ThreeBrokerTestCluster.await(() -> mbeans.isRegistered(raft));
+      Await.strictly(() -> mbeans.isRegistered(raft));
       assertEquals("observer", mbeans.getAttribute(raft, "current-state"));
       assertEquals(1.0, mbeans.getAttribute(raft, "current-leader"));
       assertTrue(node.controllers().local() != null);

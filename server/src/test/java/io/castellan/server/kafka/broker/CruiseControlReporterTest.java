@@ -12,6 +12,7 @@ import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -129,7 +130,7 @@ class CruiseControlReporterTest {
     try (LoggerCapture log = new LoggerCapture(CruiseControlReporter.class);
         SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, config);
         Admin admin = Admin.create(client)) {
-      ThreeBrokerTestCluster.await(() -> log.lines().toString().contains("Cannot report metrics"));
+      Await.strictly(() -> log.lines().toString().contains("Cannot report metrics"));
       assertFalse(log.lines().toString().contains("guess"));
       admin.createTopics(List.of(new NewTopic(TOPIC, 1, (short) 1))).all().get();
 
@@ -161,7 +162,7 @@ class CruiseControlReporterTest {
       awaitSecondPartition(client);
       Set<Uuid> deleted = topicIds(admin);
       admin.deleteTopics(List.of(TOPIC)).all().get();
-      ThreeBrokerTestCluster.await(() -> !deleted.containsAll(topicIds(admin)));
+      Await.strictly(() -> !deleted.containsAll(topicIds(admin)));
       samples.clear();
       awaitSecondPartition(client);
       assertEquals("18000000", topicConfig(admin).get("retention.ms").value());
@@ -186,8 +187,7 @@ class CruiseControlReporterTest {
             + " oauth.token.endpoint.uri=\"http://127.0.0.1:%d\";".formatted(FreePorts.free()));
     try (LoggerCapture log = new LoggerCapture(CruiseControlReporter.class);
         SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, config)) {
-      ThreeBrokerTestCluster.await(
-          () -> log.lines().toString().contains("Cannot obtain an OAUTHBEARER token"));
+      Await.strictly(() -> log.lines().toString().contains("Cannot obtain an OAUTHBEARER token"));
     }
   }
 
@@ -225,7 +225,7 @@ class CruiseControlReporterTest {
       poll(consumer, sample -> sample.containsKey("5"));
       assertTrue(isReporterRunning());
       setReporters(admin, "");
-      ThreeBrokerTestCluster.await(() -> !isReporterRunning());
+      Await.strictly(() -> !isReporterRunning());
     }
   }
 
@@ -247,7 +247,7 @@ class CruiseControlReporterTest {
         KafkaConsumer<byte[], byte[]> consumer = consumer(broker, 1)) {
       broker.logCluster().createTopic(TOPIC, 1, 1, Map.of()).join();
       var unused = broker.brokerMetrics().read().join();
-      ThreeBrokerTestCluster.await(
+      Await.strictly(
           () -> {
             consumer.poll(Duration.ofMillis(50));
             return fetchTimes(broker, "RemoteTimeMs").count() > 1;
@@ -308,7 +308,7 @@ class CruiseControlReporterTest {
                 .limit(Math.max(0, samples.size() - 2))
                 .filter(condition)
                 .findFirst();
-    ThreeBrokerTestCluster.await(
+    Await.strictly(
         () -> {
           for (var record : consumer.poll(Duration.ofMillis(50))) {
             decode(record, consumer.assignment().size());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -24,7 +25,6 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -91,10 +91,9 @@ class DynamicListenerReconfigurationTest {
       awaitAddress(otherAddress, otherAddress);
       send(producer);
       assertThrows(ConnectException.class, () -> connect(before).close());
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (producer.partitionsFor("t").get(0).leader().port() != port(otherAddress)) {
-        assertTrue(System.nanoTime() < deadline, "the producer did not learn the new address");
-      }
+      Await.strictly(
+          "the producer to learn the new address",
+          () -> producer.partitionsFor("t").get(0).leader().port() == port(otherAddress));
       // Occupy the port from server.properties, to check that the broker restarts on its
       // dynamically configured port.
       int port = port(before);
@@ -191,36 +190,23 @@ class DynamicListenerReconfigurationTest {
     assertEquals(-1, client.getInputStream().read(), "the removed listener closes its connections");
   }
 
-  private static void awaitOpen(String address) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (true) {
-      try (Socket client = connect(address)) {
-        assertTrue(client.isConnected());
-        return;
-      } catch (ConnectException e) {
-        assertTrue(System.nanoTime() < deadline, "no listener at " + address);
-      }
-    }
+  private static void awaitOpen(String address) {
+    Await.eventually(() -> connect(address).close());
   }
 
   /**
    * Waits until a client that bootstraps from {@code bootstrap} receives {@code expected} as the
    * broker's address.
    */
-  private static void awaitAddress(String bootstrap, String expected) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    String last = "";
-    while (System.nanoTime() < deadline) {
-      try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
-        for (Node node : admin.describeCluster().nodes().get(60, TimeUnit.SECONDS)) {
-          last = node.host() + ":" + node.port();
-        }
-      }
-      if (last.equals(expected)) {
-        return;
-      }
-    }
-    assertEquals(expected, last);
+  private static void awaitAddress(String bootstrap, String expected) {
+    Await.strictly(
+        "the address " + expected,
+        () -> {
+          try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            return admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).stream()
+                .anyMatch(node -> expected.equals(node.host() + ":" + node.port()));
+          }
+        });
   }
 
   private KafkaProducer<String, String> producer() {

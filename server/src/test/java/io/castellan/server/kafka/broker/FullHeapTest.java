@@ -21,6 +21,7 @@ import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSettings;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.KeeperError;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -35,13 +36,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -159,7 +158,7 @@ class FullHeapTest {
             new StringSerializer(),
             new StringSerializer())) {
       long refusals = BUDGET.refusals(StateKind.TOPICS);
-      await(
+      Await.strictly(
           () -> {
             assertThrows(KafkaException.class, () -> producer.partitionsFor("automatic"));
             return BUDGET.refusals(StateKind.TOPICS) > refusals;
@@ -190,7 +189,7 @@ class FullHeapTest {
             GroupMaxSizeReachedException.class, () -> consumer.poll(Duration.ofSeconds(60)));
       }
       try (KafkaConsumer<String, String> consumer = consumer("old", protocol)) {
-        await(
+        Await.strictly(
             () ->
                 consumer.poll(Duration.ofMillis(50)).isEmpty() && !consumer.assignment().isEmpty());
       }
@@ -205,7 +204,7 @@ class FullHeapTest {
   @Test
   void refusesNewMembersOfEveryType() throws Exception {
     commit("loaded", 1).get();
-    await(() -> modernJoins("joined").stream().allMatch(error -> error == ErrorCode.NONE));
+    Await.strictly(() -> modernJoins("joined").stream().allMatch(error -> error == ErrorCode.NONE));
     fill(StateKind.MEMBERS, 1);
 
     assertEquals(refusedJoins(), modernJoins("members"));
@@ -310,11 +309,11 @@ class FullHeapTest {
       }
       assertRefused(create("third"));
       assertEquals(null, zk.exists("/config/topics/third", false));
-      await(() -> admin.listTopics().names().get().contains("deleted"));
+      Await.strictly(() -> admin.listTopics().names().get().contains("deleted"));
       admin.deleteTopics(List.of("deleted")).all().get();
-      await(() -> zk.exists("/brokers/topics/deleted", false) == null);
+      Await.strictly(() -> zk.exists("/brokers/topics/deleted", false) == null);
     }
-    await(() -> zk.exists("/brokers/topics/completed/partitions/0/state", false) != null);
+    Await.strictly(() -> zk.exists("/brokers/topics/completed/partitions/0/state", false) != null);
   }
 
   /** Without the retry, a controller would take the topic or broker that it reads for missing. */
@@ -338,7 +337,7 @@ class FullHeapTest {
       CompletableFuture<KeeperError> result = new CompletableFuture<>();
       RetryingZkClient znodes = new RetryingZkClient(client, new BrokerZnodeAclPolicy(false));
       lane.execute(() -> znodes.exists(path, true, read -> result.complete(read.error())));
-      await(() -> BUDGET.refusals(StateKind.WATCHES) > refusals);
+      Await.strictly(() -> BUDGET.refusals(StateKind.WATCHES) > refusals);
       freeHeap();
       assertEquals(KeeperError.NO_NODE, result.get());
     } finally {
@@ -532,13 +531,5 @@ class FullHeapTest {
 
   private static void assertRefused(Future<?> result) {
     assertInstanceOf(PolicyViolationException.class, failure(result));
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    while (!condition.call()) {
-      assertTrue(System.nanoTime() < deadline, "timed out");
-      LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
-    }
   }
 }

@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -10,6 +9,7 @@ import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.testing.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -80,10 +80,7 @@ class GroupOffsetsAuthorizationTest {
         RawKafkaClient client = client(broker)) {
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get(10, TimeUnit.SECONDS);
       restrictTopicToOtherUser(admin);
-      long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (createShareGroup(client) != ErrorCode.NONE) {
-        assertTrue(System.nanoTime() < deadlineNanos, "timed out");
-      }
+      Await.strictly("the share group", () -> createShareGroup(client) == ErrorCode.NONE);
 
       DescribeShareGroupOffsets.Request request =
           new DescribeShareGroupOffsets.Request(

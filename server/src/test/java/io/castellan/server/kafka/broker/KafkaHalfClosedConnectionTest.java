@@ -13,6 +13,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.net.HalfClosingClient;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -191,7 +192,7 @@ class KafkaHalfClosedConnectionTest {
 
   private static Uuid create(String topic) throws Exception {
     var id = admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).topicId(topic).get();
-    ThreeBrokerTestCluster.await(
+    Await.strictly(
         () ->
             openClient
                     .sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetch(topic, 0, 0))

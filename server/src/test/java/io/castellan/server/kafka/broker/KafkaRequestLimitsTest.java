@@ -17,6 +17,7 @@ import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.broker.OversizedKafkaRequestBuilder.ArrayTarget;
+import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.io.EOFException;
 import java.io.IOException;
@@ -132,15 +133,14 @@ class KafkaRequestLimitsTest {
     log = dir.resolve("log");
     server =
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    ThreeBrokerTestCluster.await(
-        () -> server.waitFor(20, TimeUnit.MILLISECONDS) || Files.exists(dir.resolve("address")));
+    Await.strictly(() -> !server.isAlive() || Files.exists(dir.resolve("address")));
     assertTrue(server.isAlive(), Files.readString(log));
     address =
         new InetSocketAddress(
             InetAddress.getLoopbackAddress(),
             Integer.parseInt(Files.readString(dir.resolve("address")).split(":", 2)[1]));
     samples = new SampleKafkaRequests(create(TOPIC, 2).topicId());
-    ThreeBrokerTestCluster.await(
+    Await.strictly(
         () -> {
           sendAndReceive(
               ApiKey.FIND_COORDINATOR,
@@ -202,7 +202,7 @@ class KafkaRequestLimitsTest {
   }
 
   private void assertLogged(String text) throws Exception {
-    ThreeBrokerTestCluster.await(() -> Files.readString(log).contains(text));
+    Await.strictly(() -> Files.readString(log).contains(text));
   }
 
   private void assertHealthy() throws IOException {

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -117,13 +118,11 @@ class LargeTransactionTest {
    * necessary because EndTxn responds before the transaction markers are written. A marker may also
    * be written twice, if the broker stopped before it recorded the transaction as complete.
    */
-  private static void awaitLastStableOffsets(Admin admin, long end) throws Exception {
-    long startNanos = System.nanoTime();
-    Map<Long, Integer> ends = lastStableOffsetCounts(admin);
-    while (ends.keySet().stream().anyMatch(each -> each < end)) {
-      assertTrue(System.nanoTime() - startNanos < TIMEOUT.toNanos(), ends::toString);
-      ends = lastStableOffsetCounts(admin);
-    }
+  private static void awaitLastStableOffsets(Admin admin, long end) {
+    Await.strictly(
+        "last stable offsets of " + end,
+        TIMEOUT,
+        () -> lastStableOffsetCounts(admin).keySet().stream().allMatch(each -> each >= end));
   }
 
   private static int countCommitted(SingleBrokerTestCluster broker) {

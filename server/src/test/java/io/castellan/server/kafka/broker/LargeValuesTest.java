@@ -2,7 +2,6 @@ package io.castellan.server.kafka.broker;
 
 import static io.castellan.server.kafka.broker.RequestEnlarger.FRESH;
 import static io.castellan.server.kafka.broker.SampleKafkaRequests.TOPIC;
-import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -39,6 +38,7 @@ import io.castellan.server.config.ValueType;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -493,7 +493,7 @@ class LargeValuesTest {
     for (byte type = 0; type < 3; type++) {
       var find =
           new FindCoordinator.Request("", type, List.of("group:" + samples.topicId() + ":0"));
-      await(
+      Await.strictly(
           () ->
               call(FindCoordinator.Response.class, ApiKey.FIND_COORDINATOR, find)
                       .coordinators()
@@ -501,7 +501,7 @@ class LargeValuesTest {
                       .errorCode()
                   == 0);
     }
-    await(
+    Await.strictly(
         () ->
             call(
                         ListGroups.Response.class,

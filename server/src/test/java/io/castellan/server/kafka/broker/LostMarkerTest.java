@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -248,7 +249,7 @@ class LostMarkerTest {
     try (KafkaConsumer<String, String> consumer = consumer(bootstrap)) {
       consumer.assign(List.of(PARTITION));
       consumer.seek(PARTITION, 0);
-      ThreeBrokerTestCluster.await(
+      Await.strictly(
           () -> {
             consumer.poll(Duration.ofMillis(20)).forEach(record -> values.add(record.value()));
             return consumer.position(PARTITION) >= endOffset;

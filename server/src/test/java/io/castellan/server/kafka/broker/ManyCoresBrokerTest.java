@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
+import io.castellan.testing.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -93,7 +94,7 @@ class ManyCoresBrokerTest {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()))) {
         admin.createTopics(List.of(new NewTopic("t", STORAGE_LANES, (short) 1))).all().get();
       }
-      ThreeBrokerTestCluster.await(() -> countThreads("storage-", before) == STORAGE_LANES);
+      Await.strictly(() -> countThreads("storage-", before) == STORAGE_LANES);
     }
   }
 

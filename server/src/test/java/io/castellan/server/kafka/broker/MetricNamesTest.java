@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +13,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.MetricsTestWorkload;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -63,7 +62,8 @@ class MetricNamesTest {
     tieredMetrics = readTieredMetrics(Files.createDirectory(dir.resolve("tiered")));
     try (AllFeaturesNode node = new AllFeaturesNode(dir.resolve("all"))) {
       WebConsoleTestClient console = new WebConsoleTestClient(node.consolePort());
-      await(() -> console.get("/metrics").body().contains("castellan_schema_registry_available"));
+      Await.strictly(
+          () -> console.get("/metrics").body().contains("castellan_schema_registry_available"));
       consoleScrape = console.get("/metrics").body();
     }
     System.setProperty(PrometheusAddress.PORT_PROPERTY, "0");
@@ -111,7 +111,7 @@ class MetricNamesTest {
     try (SingleBrokerTestCluster tiered =
         new SingleBrokerTestCluster(dir, TieredStorageTest.config(dir))) {
       tiered.logCluster().createTopic("t", 1, 1, Map.of("remote.storage.enable", "true")).join();
-      await(
+      Await.strictly(
           () ->
               tiered.brokerMetrics().read().join().families().stream()
                   .anyMatch(
@@ -149,12 +149,11 @@ class MetricNamesTest {
   @Test
   void everyReleasedMBeanAttributeKeepsItsNameAndType() throws Exception {
     List<String> missing = new ArrayList<>(released("released-mbeans.txt"));
-    long deadline = System.nanoTime() + ThreeBrokerTestCluster.TIMEOUT_NANOS;
-    while (!missing.isEmpty() && System.nanoTime() < deadline) {
-      missing.removeIf(this::isRegistered);
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
-    assertEquals(List.of(), missing);
+    Await.eventually(
+        () -> {
+          missing.removeIf(this::isRegistered);
+          assertEquals(List.of(), missing);
+        });
   }
 
   @Test

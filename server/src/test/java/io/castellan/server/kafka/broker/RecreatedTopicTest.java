@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,22 +57,23 @@ class RecreatedTopicTest {
   /**
    * Creates the topic, retrying while a deleted topic with the same name is still being removed.
    */
-  private static void create(Admin admin) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (true) {
-      try {
-        admin
-            .createTopics(List.of(new NewTopic("t", 1, (short) 1)))
-            .all()
-            .get(20, TimeUnit.SECONDS);
-        return;
-      } catch (ExecutionException failure) {
-        if (!(failure.getCause() instanceof TopicExistsException)) {
-          throw failure;
-        }
-        assertTrue(System.nanoTime() < deadline, "the old topic still exists");
-      }
-    }
+  private static void create(Admin admin) {
+    Await.strictly(
+        "the old topic to go",
+        () -> {
+          try {
+            admin
+                .createTopics(List.of(new NewTopic("t", 1, (short) 1)))
+                .all()
+                .get(20, TimeUnit.SECONDS);
+            return true;
+          } catch (ExecutionException failure) {
+            if (failure.getCause() instanceof TopicExistsException) {
+              return false;
+            }
+            throw failure;
+          }
+        });
   }
 
   private static void produce(SingleBrokerTestCluster broker, int count) throws Exception {

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -24,6 +23,7 @@ import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.testing.Await;
 import java.lang.reflect.Proxy;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -126,10 +126,10 @@ class RemoteLogMetadataTest {
 
     assertFails(metadata.catchUp(PARTITION), TOPIC + "-0: the record at offset 1", "type 9");
     assertNull(metadata.segments(PARTITION));
-    await(() -> String.valueOf(metadata.problem()).contains("offset 1"));
+    Await.strictly(() -> String.valueOf(metadata.problem()).contains("offset 1"));
 
     done(cluster.logCluster().deleteTopic(TOPIC, cluster.logCluster().topicId(TOPIC)));
-    await(() -> metadata.segments(PARTITION) != null && metadata.problem() == null);
+    Await.strictly(() -> metadata.segments(PARTITION) != null && metadata.problem() == null);
     assertEquals(List.of(), all(metadata));
   }
 
@@ -158,7 +158,7 @@ class RemoteLogMetadataTest {
     done(cluster.logCluster().configure(TOPIC, Map.of("max.message.bytes", "1")));
     // The log takes its config from the metadata a moment later.
     List<CompletableFuture<Void>> writes = new ArrayList<>();
-    await(
+    Await.strictly(
         () -> {
           if (writes.stream().allMatch(CompletableFuture::isDone)) {
             writes.add(metadata.add(segment(0)));
@@ -168,7 +168,7 @@ class RemoteLogMetadataTest {
 
     done(cluster.logCluster().configure(TOPIC, Map.of("max.message.bytes", "")));
     done(writes.get(writes.size() - 1));
-    await(() -> metadata.problem() == null);
+    Await.strictly(() -> metadata.problem() == null);
 
     metadata.close();
     assertFails(metadata.catchUp(PARTITION), "shutting down");
@@ -267,7 +267,7 @@ class RemoteLogMetadataTest {
 
   private static void deleteTopic() throws Exception {
     done(cluster.logCluster().deleteTopic(TOPIC, cluster.logCluster().topicId(TOPIC)));
-    await(() -> cluster.logCluster().topicId(TOPIC).isEmpty());
+    Await.strictly(() -> cluster.logCluster().topicId(TOPIC).isEmpty());
   }
 
   private static List<RemoteSegment> all(RemoteLogMetadata metadata) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -13,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -24,7 +24,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that share group lag is reported in the same places as consumer group lag. */
 class ShareGroupLagTest {
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final Map<String, String> BROKER_CONFIG =
       Map.of(
           "share.coordinator.state.topic.replication.factor", "1",
@@ -46,12 +45,12 @@ class ShareGroupLagTest {
             new KafkaShareConsumer<>(
                 settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
           member.subscribe(List.of("t"));
-          long startNanos = System.nanoTime();
-          while (!lag(broker).contains("sharing t 0")) {
-            // Poll until the share group has initialized its start offset to the log end offset.
-            member.poll(Duration.ofMillis(100));
-            assertTrue(System.nanoTime() - startNanos < TIMEOUT_NANOS, lag(broker));
-          }
+          Await.strictly(
+              "the share group to start at the log end offset",
+              () -> {
+                member.poll(Duration.ofMillis(100));
+                return lag(broker).contains("sharing t 0");
+              });
         }
         for (int i = 0; i < 5; i++) {
           producer.send(new ProducerRecord<>("t", new byte[] {1})).get();

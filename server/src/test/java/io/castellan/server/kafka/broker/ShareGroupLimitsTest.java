@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareAcknowledge;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.kafka.protocol.message.ShareGroupHeartbeat;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -85,7 +86,7 @@ class ShareGroupLimitsTest {
     assertEquals(ErrorCode.NONE, fetch("b", INITIAL_EPOCH));
     client.close();
     client = connect();
-    ThreeBrokerTestCluster.await(() -> fetch("c", INITIAL_EPOCH) == ErrorCode.NONE);
+    Await.strictly(() -> fetch("c", INITIAL_EPOCH) == ErrorCode.NONE);
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.castellan.server.config.CruiseControlSettings;
 import io.castellan.server.kafka.handler.security.SaslAuthenticateHandler;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.logging.LoggerCapture;
+import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -171,7 +172,7 @@ class SignedOAuthBearerIntegrationTest {
             "sasl.jaas.config", jaas("wrong-audience", SECRET))
         .forEach((key, value) -> config.put(CruiseControlSettings.CLIENT_PREFIX + key, value));
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, config)) {
-      ThreeBrokerTestCluster.await(() -> provider.tokenRequests("wrong-audience") > 1);
+      Await.strictly(() -> provider.tokenRequests("wrong-audience") > 1);
     }
   }
 
@@ -207,7 +208,7 @@ class SignedOAuthBearerIntegrationTest {
         ThreeBrokerTestCluster.produce(producer, 0, acked);
         provider.addKey("second");
         int requests = provider.tokenRequests("broker");
-        ThreeBrokerTestCluster.await(
+        Await.strictly(
             () -> {
               ThreeBrokerTestCluster.produce(producer, acked.size(), acked);
               return provider.tokenRequests("broker") >= requests + 6;

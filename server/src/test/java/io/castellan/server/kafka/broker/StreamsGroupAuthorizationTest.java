@@ -2,13 +2,13 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
+import io.castellan.testing.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -41,10 +41,7 @@ class StreamsGroupAuthorizationTest {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(root, AUTHORIZER_CONFIG);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         RawKafkaClient client = client(broker)) {
-      long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (join(client) != ErrorCode.NONE) {
-        assertTrue(System.nanoTime() < untilNanos);
-      }
+      Await.strictly("the member to join", () -> join(client) == ErrorCode.NONE);
       assertEquals(ErrorCode.NONE.code(), describe(client).errorCode());
 
       for (String topic : List.of(SampleKafkaRequests.TOPIC, "streams-changelog")) {

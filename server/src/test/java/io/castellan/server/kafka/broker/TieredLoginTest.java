@@ -8,6 +8,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.kafka.tier.RemoteLogManager;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +86,7 @@ class TieredLoginTest {
       producer.send(new ProducerRecord<>("t", "value")).get();
 
       TopicPartition partition = new TopicPartition("t", 0);
-      ThreeBrokerTestCluster.await(
+      Await.strictly(
           () ->
               admin
                       .listOffsets(Map.of(partition, OffsetSpec.earliestLocal()))

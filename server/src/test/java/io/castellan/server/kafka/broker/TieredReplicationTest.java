@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,7 +41,7 @@ class TieredReplicationTest {
         Admin admin = cluster.admin()) {
       createTopics(admin);
       produce(cluster, 5);
-      await(() -> describe(admin).isr().size() == 2);
+      Await.strictly(() -> describe(admin).isr().size() == 2);
       if (diverges) {
         cluster.stop(0);
         produce(cluster, 1);
@@ -52,21 +52,21 @@ class TieredReplicationTest {
       }
       produce(cluster, 5);
       set(admin, "local.retention.ms", "1");
-      await(() -> offset(admin, OffsetSpec.earliestLocal()) == 10);
+      Await.strictly(() -> offset(admin, OffsetSpec.earliestLocal()) == 10);
       cluster.stop(0);
 
       // Broker 1 has only the first half of the remote segment. It continues after the whole,
       // unless it has a record of its own.
       int end = diverges ? 6 : 10;
       cluster.start(1);
-      await(() -> describe(admin).leader() != null && describe(admin).leader().id() == 1);
-      await(() -> offset(admin, OffsetSpec.earliestLocal()) == end);
+      Await.strictly(() -> describe(admin).leader() != null && describe(admin).leader().id() == 1);
+      Await.strictly(() -> offset(admin, OffsetSpec.earliestLocal()) == end);
       produce(cluster, 1);
       cluster.start(0);
 
-      await(() -> describe(admin).isr().size() == 2);
+      Await.strictly(() -> describe(admin).isr().size() == 2);
       cluster.stop(1);
-      await(() -> describe(admin).leader() != null && describe(admin).leader().id() == 0);
+      Await.strictly(() -> describe(admin).leader() != null && describe(admin).leader().id() == 0);
       assertEquals(end + 1, offset(admin, OffsetSpec.latest()));
       assertEquals(0, offset(admin, OffsetSpec.forTimestamp(0)));
     }
@@ -84,15 +84,15 @@ class TieredReplicationTest {
       cluster.stop(1);
       produce(cluster, 5);
       set(admin, "local.retention.ms", "1");
-      await(() -> offset(admin, OffsetSpec.earliestLocal()) == 5);
+      Await.strictly(() -> offset(admin, OffsetSpec.earliestLocal()) == 5);
       cluster.stop(0);
       Files.delete(cluster.directory(0).resolve("t-0/leader-epoch-checkpoint"));
 
       cluster.start(0);
-      await(() -> offset(admin, OffsetSpec.latest()) == 5);
+      Await.strictly(() -> offset(admin, OffsetSpec.latest()) == 5);
       cluster.start(1);
 
-      await(() -> describe(admin).isr().size() == 2);
+      Await.strictly(() -> describe(admin).isr().size() == 2);
       produce(cluster, 1);
       cluster.stop(0);
       assertEquals(6, offset(admin, OffsetSpec.latest()));
@@ -107,7 +107,7 @@ class TieredReplicationTest {
     try (ThreeBrokerTestCluster cluster =
             new ThreeBrokerTestCluster(dir, TieredStorageTest.config(store));
         Admin admin = cluster.admin()) {
-      await(() -> admin.describeCluster().nodes().get().size() == 3);
+      Await.strictly(() -> admin.describeCluster().nodes().get().size() == 3);
       admin
           .createTopics(List.of(new NewTopic("__remote_log_metadata", Map.of(0, List.of(0, 1)))))
           .all()
@@ -120,7 +120,7 @@ class TieredReplicationTest {
       Path directory =
           Files.createDirectories(store.resolve("t-" + created.topicId("t").get()).resolve("0"));
       cluster.stop(1);
-      await(
+      Await.strictly(
           () ->
               cluster.broker(0).logCluster().partitions("__remote_log_metadata").get(0).isr().size()
                   == 1);
@@ -128,16 +128,17 @@ class TieredReplicationTest {
       Path object =
           Files.createFile(directory.resolve("00000000000000000000-AAAAAAAAAAAAAAAAAAAAAg.log"));
 
-      await(() -> String.valueOf(cluster.broker(0).tieringProblem()).contains("Cannot write to"));
+      Await.strictly(
+          () -> String.valueOf(cluster.broker(0).tieringProblem()).contains("Cannot write to"));
       assertEquals(0, orphans(cluster));
       cluster.start(1);
-      await(() -> orphans(cluster) == 1);
+      Await.strictly(() -> orphans(cluster) == 1);
       assertTrue(Files.exists(object));
     }
   }
 
   private static void createTopics(Admin admin) throws Exception {
-    await(() -> admin.describeCluster().nodes().get().size() == 3);
+    Await.strictly(() -> admin.describeCluster().nodes().get().size() == 3);
     admin
         .createTopics(
             List.of(

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.metrics.prometheus.PrometheusSample;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -107,12 +107,12 @@ class TieredStorageTest {
     assertEquals(2, offset(partition, OffsetSpec.maxTimestamp()));
 
     admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(3))).all().get();
-    await(() -> objects("both").size() == 3);
+    Await.strictly(() -> objects("both").size() == 3);
     assertEquals(4, offset(partition, OffsetSpec.maxTimestamp()));
     assertEquals(List.of("30", "20"), consume(partition, 2));
 
     admin.deleteTopics(List.of("both")).all().get();
-    await(() -> objects("both").isEmpty());
+    Await.strictly(() -> objects("both").isEmpty());
   }
 
   @Test
@@ -123,7 +123,7 @@ class TieredStorageTest {
 
     set(partition, "retention.bytes", "2000");
 
-    await(() -> objects("total").size() == 2 * 3);
+    Await.strictly(() -> objects("total").size() == 2 * 3);
     assertEquals(List.of("3", "4", "5"), consume(partition, 3));
   }
 
@@ -142,10 +142,10 @@ class TieredStorageTest {
       assertEquals(-1, offset(partition, OffsetSpec.latestTiered()));
       txn.abortTransaction();
     }
-    await(() -> offset(partition, OffsetSpec.latest()) == 4);
+    Await.strictly(() -> offset(partition, OffsetSpec.latest()) == 4);
     awaitLocalStart(partition, 2);
     try (KafkaConsumer<String, String> consumer = consumer(partition)) {
-      await(
+      Await.strictly(
           () -> {
             assertTrue(consumer.poll(Duration.ofMillis(10)).isEmpty());
             return consumer.position(partition) == 4;
@@ -164,16 +164,16 @@ class TieredStorageTest {
     Path away = Files.move(store, root.resolve("unmounted"));
     try {
       produce(partition, 3);
-      await(() -> String.valueOf(cluster.tieringProblem()).contains(store.toString()));
+      Await.strictly(() -> String.valueOf(cluster.tieringProblem()).contains(store.toString()));
       double errors = copyErrors();
-      await(() -> copyErrors() >= errors + 10);
+      Await.strictly(() -> copyErrors() >= errors + 10);
       assertEquals(List.of("0", "1", "2"), consume(partition, 3));
       assertEquals(0, offset(partition, OffsetSpec.earliestLocal()));
     } finally {
       Files.move(away, store);
     }
     awaitLocalStart(partition, 2);
-    await(
+    Await.strictly(
         () ->
             objects("down").size() == 2 * 3
                 && !String.valueOf(cluster.tieringProblem()).contains(store.toString()));
@@ -197,14 +197,14 @@ class TieredStorageTest {
 
     try (KafkaConsumer<String, String> consumer = consumer(partition, tail)) {
       List<String> values = new ArrayList<>();
-      await(
+      Await.strictly(
           () ->
               poll(consumer, values).size() == 2
                   && String.valueOf(cluster.tieringProblem())
                       .contains(object.getFileName().toString()));
       assertEquals(1, consumer.position(partition));
       Files.move(away, object);
-      await(() -> poll(consumer, values).size() == 4);
+      Await.strictly(() -> poll(consumer, values).size() == 4);
       assertEquals(List.of("0", "0", "1", "2"), values);
     }
   }
@@ -216,19 +216,19 @@ class TieredStorageTest {
     produce(partition, 4);
     awaitLocalStart(partition, 3);
     admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(1))).all().get();
-    await(() -> objects("moved").size() == 2 * 3);
+    Await.strictly(() -> objects("moved").size() == 2 * 3);
     Path target = root.resolve(Files.exists(root.resolve("a/moved-0")) ? "b" : "a");
     admin
         .alterReplicaLogDirs(Map.of(new TopicPartitionReplica("moved", 0, 0), target.toString()))
         .all()
         .get();
-    await(() -> Files.exists(target.resolve("moved-0")));
+    Await.strictly(() -> Files.exists(target.resolve("moved-0")));
     assertEquals(List.of("1", "2", "3"), consume(partition, 3));
 
     // Without its checkpoint the log would start at 0.
     cluster.restart(() -> Files.deleteIfExists(target.resolve("log-start-offset-checkpoint")));
 
-    await(() -> offset(partition, OffsetSpec.earliest()) == 1);
+    Await.strictly(() -> offset(partition, OffsetSpec.earliest()) == 1);
     assertEquals(3, offset(partition, OffsetSpec.earliestLocal()));
     assertEquals(List.of("1", "2", "3"), consume(partition, 3));
   }
@@ -249,11 +249,11 @@ class TieredStorageTest {
       for (int i = 0; i < 3; i++) {
         ownProducer.send(new ProducerRecord<>("t", PADDING)).get();
       }
-      await(() -> offset(ownAdmin, partition, OffsetSpec.earliestLocal()) == 2);
+      Await.strictly(() -> offset(ownAdmin, partition, OffsetSpec.earliestLocal()) == 2);
 
       ownAdmin.deleteTopics(List.of("__remote_log_metadata")).all().get();
 
-      await(() -> String.valueOf(own.tieringProblem()).contains("has the offsets 0 to 1"));
+      Await.strictly(() -> String.valueOf(own.tieringProblem()).contains("has the offsets 0 to 1"));
       assertEquals(0, offset(ownAdmin, partition, OffsetSpec.earliest()));
       assertEquals(2 * 3, files(objects).size());
     }
@@ -276,7 +276,7 @@ class TieredStorageTest {
         ownProducer.send(new ProducerRecord<>("t", PADDING)).get();
       }
 
-      await(() -> metric(own, "remotecopylagsegments") == 2);
+      Await.strictly(() -> metric(own, "remotecopylagsegments") == 2);
 
       assertTrue(metric(own, "remotecopylagbytes") > 2 * PADDING.length());
       assertEquals(-1, offset(ownAdmin, new TopicPartition("t", 0), OffsetSpec.latestTiered()));
@@ -303,7 +303,7 @@ class TieredStorageTest {
         ownProducer.send(new ProducerRecord<>("t", PADDING)).get();
       }
 
-      await(() -> offset(ownAdmin, partition, OffsetSpec.earliestLocal()) == 1);
+      Await.strictly(() -> offset(ownAdmin, partition, OffsetSpec.earliestLocal()) == 1);
 
       assertEquals(0, offset(ownAdmin, partition, OffsetSpec.forTimestamp(0)));
       assertEquals(3, files(objects).size());
@@ -380,7 +380,7 @@ class TieredStorageTest {
   }
 
   private void awaitLocalStart(TopicPartition partition, long offset) throws Exception {
-    await(() -> offset(partition, OffsetSpec.earliestLocal()) == offset);
+    Await.strictly(() -> offset(partition, OffsetSpec.earliestLocal()) == offset);
   }
 
   private KafkaConsumer<String, String> consumer(TopicPartition... partitions) {
@@ -408,7 +408,7 @@ class TieredStorageTest {
   private List<String> consume(TopicPartition partition, int count) throws Exception {
     List<String> values = new ArrayList<>();
     try (KafkaConsumer<String, String> consumer = consumer(partition)) {
-      await(() -> poll(consumer, values).size() >= count);
+      Await.strictly(() -> poll(consumer, values).size() >= count);
     }
     return values;
   }

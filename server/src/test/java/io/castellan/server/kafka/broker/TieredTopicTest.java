@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.log.segment.SegmentFiles;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -146,7 +146,7 @@ class TieredTopicTest {
       set(admin, "altered", "leader.replication.throttled.replicas", "*");
 
       admin.deleteTopics(List.of("altered")).all().get();
-      await(() -> Files.notExists(dir.resolve("kafka/altered-0")));
+      Await.strictly(() -> Files.notExists(dir.resolve("kafka/altered-0")));
     }
   }
 
@@ -178,7 +178,7 @@ class TieredTopicTest {
   }
 
   private static void awaitOffline(Admin admin, String topic) throws Exception {
-    await(
+    Await.strictly(
         () ->
             admin.listTopics().names().get().contains(topic)
                 && admin.describeTopics(List.of(topic)).allTopicNames().get().values().stream()

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.metrics.PrometheusAddress;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -60,13 +60,8 @@ class UnreadableCoordinatorRecordsTest {
       }
       String line =
           "castellan_unreadable_coordinator_records_total " + PARTITIONS * KEYS.size() + ".0\n";
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      String text = PrometheusScraper.scrape(port);
-      while (!text.contains(line)) {
-        // Poll the metric, because other partitions of the offsets topic may still be loading.
-        assertTrue(System.nanoTime() < deadline, text);
-        text = PrometheusScraper.scrape(port);
-      }
+      // Other partitions of the offsets topic may still be loading.
+      Await.strictly(line, () -> PrometheusScraper.scrape(port).contains(line));
     } finally {
       System.clearProperty(PrometheusAddress.PORT_PROPERTY);
     }

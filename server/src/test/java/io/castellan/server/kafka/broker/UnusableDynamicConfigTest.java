@@ -11,6 +11,7 @@ import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.tls.TestIdentity;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -24,8 +25,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -175,7 +174,7 @@ class UnusableDynamicConfigTest {
                   Map.of("castellan.dynamic.log.flush.interval.ms", "-1"))
               .entrySet()) {
         String path = repaired.getKey();
-        ThreeBrokerTestCluster.await(
+        Await.strictly(
             () ->
                 EntityConfigZnode.decode(path, zooKeeper.getData(path, false, null))
                     .equals(repaired.getValue()));
@@ -281,9 +280,7 @@ class UnusableDynamicConfigTest {
     restartWith(Map.of(TRUST, dir.resolve("gone.pem").toString()));
     assertFalse(isOpen(tlsPort));
     alter(TRUST, file("new.pem", own.certificatePem()), false);
-    while (!isOpen(tlsPort)) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-    }
+    Await.strictly("the listener to open", () -> isOpen(tlsPort));
     connectAs(own);
   }
 

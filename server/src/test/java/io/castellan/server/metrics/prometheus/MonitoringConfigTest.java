@@ -17,6 +17,7 @@ import io.castellan.server.metrics.MetricsTestWorkload;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.TestEnsemble;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
@@ -33,7 +34,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -176,11 +176,11 @@ class MonitoringConfigTest {
     queries.removeIf(selected.negate());
     Process prometheus = startPrometheus(program, ports);
     try {
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (!queries.isEmpty() && prometheus.isAlive() && System.nanoTime() < deadline) {
-        queries.removeIf(this::returnsData);
-        TimeUnit.MILLISECONDS.sleep(100);
-      }
+      Await.eventually(
+          () -> {
+            queries.removeIf(this::returnsData);
+            assertTrue(queries.isEmpty() || !prometheus.isAlive(), queries::toString);
+          });
       assertEquals(List.of(), queries, Files.readString(dir.resolve("prometheus.log")));
       assertTrue(
           get("/api/v1/rules").contains("KafkaPartitionsOffline"), "the rules were not loaded");

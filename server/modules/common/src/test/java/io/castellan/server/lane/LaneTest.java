@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -330,11 +331,7 @@ class LaneTest {
     CountDownLatch ran = new CountDownLatch(1);
     lane.execute(ran::countDown);
     assertTrue(ran.await(10, TimeUnit.SECONDS));
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (!lane.isIdle()) {
-      assertTrue(System.nanoTime() < deadline, "the lane did not become idle");
-      Thread.onSpinWait();
-    }
+    Await.strictly("an idle lane", lane::isIdle);
   }
 
   @Test

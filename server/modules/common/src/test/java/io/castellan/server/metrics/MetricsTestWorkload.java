@@ -3,13 +3,12 @@ package io.castellan.server.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -81,10 +80,9 @@ public final class MetricsTestWorkload implements AutoCloseable {
         .get();
     // Quotas take effect asynchronously. Wait until DescribeClientQuotas returns both, which shows
     // that the broker has applied them.
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().size() < 2) {
-      assertTrue(System.nanoTime() < deadline, "the quotas were not applied");
-    }
+    Await.strictly(
+        "both quotas",
+        () -> admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().size() >= 2);
   }
 
   @Override

@@ -9,12 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -155,9 +154,8 @@ class TlsChecksTest {
       Files.writeString(file, i < bad.size() ? bad.get(i) : renewed.pem() + "\n\n\n\n\n\n");
     }
     // Once the youngest context has checked its good file, the others are due as well.
-    while (contexts.get(bad.size()).sslContext().equals(before.get(bad.size()))) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
-    }
+    Await.strictly(
+        "the reload", () -> !contexts.get(bad.size()).sslContext().equals(before.get(bad.size())));
     for (int i = 0; i < bad.size(); i++) {
       assertSame(before.get(i), contexts.get(i).sslContext());
     }

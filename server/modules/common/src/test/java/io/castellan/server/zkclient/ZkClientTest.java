@@ -12,6 +12,7 @@ import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
@@ -216,13 +217,9 @@ final class ZkClientTest {
     CompletableFuture<KeeperError> late = new CompletableFuture<>();
     CompletableFuture<Void> unblockLane = new CompletableFuture<>();
     lane.execute(unblockLane::join);
-    server.expire(client.sessionId());
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
     long old = client.sessionId();
-    while (client.sessionId() == old || client.sessionId() == 0) {
-      assertTrue(System.nanoTime() < deadline, "no new session");
-      Thread.onSpinWait();
-    }
+    server.expire(old);
+    Await.strictly("a new session", () -> client.sessionId() != old && client.sessionId() != 0);
     client.create(
         "/ghost", null, Acl.OPEN, CreateMode.EPHEMERAL, result -> late.complete(result.error()));
     unblockLane.complete(null);
@@ -237,8 +234,8 @@ final class ZkClientTest {
     try (ZkClient brief = open("", 600)) {
       create(brief, "/brief", CreateMode.EPHEMERAL);
       long session = brief.sessionId();
-      CompletableFuture<Void> later = new CompletableFuture<>();
-      later.completeOnTimeout(null, 2, TimeUnit.SECONDS).get();
+      // Sleep for several session timeouts.
+      TimeUnit.SECONDS.sleep(2);
       assertEquals(session, brief.sessionId());
       assertTrue(call(done -> client.exists("/brief", false, done::accept)).isOk());
     }
@@ -257,8 +254,8 @@ final class ZkClientTest {
         .eventLoops()
         .execute(() -> pause.completeOnTimeout(null, SESSION_MS * 3 / 4, MILLISECONDS).join());
     pause.get();
-    CompletableFuture<Void> later = new CompletableFuture<>();
-    later.completeOnTimeout(null, SESSION_MS / 4, MILLISECONDS).get();
+    // Sleep for the rest of the session timeout.
+    MILLISECONDS.sleep(SESSION_MS / 4);
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());
     assertEquals(List.of(), List.copyOf(recorder.events));
   }

@@ -19,8 +19,6 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.StringJoiner;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -73,13 +71,6 @@ public final class WebConsoleTestClient {
 
   public WebConsoleTestClient(String baseUrl) {
     this.baseUrl = baseUrl;
-  }
-
-  /** Polls until a condition holds. The test's timeout ends the wait by interrupting it. */
-  public static void await(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
   }
 
   /** Adds a header to all later requests. */

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.SetWatches;
 import java.net.InetAddress;
@@ -28,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.zookeeper.CreateMode;
@@ -380,10 +380,9 @@ class AdminServerTest {
     withFourUnreadResponses(
         12_000,
         server -> {
-          long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-          while (get(server, "/commands/watches").statusCode() != 200) {
-            assertTrue(System.nanoTime() - deadline < 0, "unread responses were never released");
-          }
+          Await.strictly(
+              "the unread responses to be released",
+              () -> get(server, "/commands/watches").statusCode() == 200);
         });
   }
 

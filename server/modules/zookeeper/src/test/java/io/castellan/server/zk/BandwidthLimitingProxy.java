@@ -59,6 +59,7 @@ final class BandwidthLimitingProxy implements AutoCloseable {
         to) {
       for (int read = 0; read >= 0; read = from.getInputStream().read(buffer)) {
         to.getOutputStream().write(buffer, 0, read);
+        // Sleep for as long as these bytes take at the limited rate.
         LockSupport.parkNanos(chunkNanos * read / CHUNK_BYTES);
       }
     }

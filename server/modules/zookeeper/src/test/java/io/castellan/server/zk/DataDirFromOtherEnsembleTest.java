@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.zk.store.QuorumPeerStorage;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -48,7 +50,7 @@ class DataDirFromOtherEnsembleTest {
       ensemble.stop(replacedServer);
       replaceWithForeignData(ensemble.dataDir(replacedServer));
       ensemble.start(replacedServer);
-      ensemble.await("the server with foreign data to fail", () -> ensemble.failure.get() != null);
+      Await.strictly("the server with foreign data to fail", () -> ensemble.failure.get() != null);
       String failureMessage = String.valueOf(ensemble.failure.get());
       assertTrue(
           failureMessage.contains("If this data directory belongs to another ensemble"),
@@ -81,7 +83,7 @@ class DataDirFromOtherEnsembleTest {
       ensemble.start(replacedServer);
       ensemble.awaitLeader();
       create(ensemble, leader, "/later");
-      ensemble.await(
+      Await.strictly(
           "the server to have the leader's znodes",
           () -> children(ensemble, replacedServer).equals(children(ensemble, leader)));
       assertEquals(8, children(ensemble, replacedServer).size());
@@ -98,7 +100,7 @@ class DataDirFromOtherEnsembleTest {
     try (TestEnsemble ensemble = emptyMajority()) {
       ensemble.start(3);
       ensemble.awaitLeader();
-      ensemble.await(
+      Await.strictly(
           "the data on an empty server", () -> children(ensemble, 1).contains("theirs-0-1"));
       assertNull(ensemble.failure.get());
     }
@@ -114,9 +116,9 @@ class DataDirFromOtherEnsembleTest {
         ensemble.stallLog(1, disks);
         ensemble.stallLog(2, disks);
         ensemble.start(3);
-        ensemble.await("the leader to step down", () -> ensemble.leader() == 0);
-        // Server 3 asks for the leader again before the others have begun their election.
-        TestEnsemble.pause(TestEnsemble.TICK_MS);
+        Await.strictly("the leader to step down", () -> ensemble.leader() == 0);
+        // Sleep so that server 3 asks for the leader again before the others begin to elect.
+        TimeUnit.MILLISECONDS.sleep(TestEnsemble.TICK_MS);
       } finally {
         disks.complete(null);
       }
@@ -137,7 +139,7 @@ class DataDirFromOtherEnsembleTest {
         create(ensemble, 1, "/new-" + i);
       }
       ensemble.start(3);
-      ensemble.await("the majority's data", () -> children(ensemble, 3).contains("new-0"));
+      Await.strictly("the majority's data", () -> children(ensemble, 3).contains("new-0"));
 
       Matcher advice =
           Pattern.compile("the copy as (\\S+) in its dataDir file=(.*)")

@@ -3,6 +3,7 @@ package io.castellan.server.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Create;
@@ -11,7 +12,7 @@ import io.castellan.zk.protocol.message.GetData;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,14 +89,11 @@ class FourLetterWordsTest {
    * Repeats the command until its output matches, because the previous command's connection may
    * still be listed.
    */
-  private static void awaitOutputMatches(TestZkServer server, String word, String regex)
-      throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    String text = sendCommand(server, word);
-    while (!Pattern.matches(regex, text) && System.nanoTime() < deadline) {
-      text = sendCommand(server, word);
-    }
-    assertTrue(Pattern.matches(regex, text), text);
+  private static void awaitOutputMatches(TestZkServer server, String word, String regex) {
+    Await.strictly(
+        word + " to match " + regex,
+        Duration.ofSeconds(10),
+        () -> Pattern.matches(regex, sendCommand(server, word)));
   }
 
   /** Sends a four-letter word on a new connection and reads until the server closes it. */

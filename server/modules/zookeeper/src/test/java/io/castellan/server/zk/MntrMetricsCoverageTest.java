@@ -2,9 +2,9 @@ package io.castellan.server.zk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.Auth;
 import io.castellan.zk.protocol.message.Connect;
@@ -26,7 +26,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
@@ -103,8 +102,6 @@ class MntrMetricsCoverageTest {
           "min_client_response_size",
           "max_client_response_size",
           "max_file_descriptor_count");
-
-  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
   @TempDir Path directory;
   private final Set<String> increased = new TreeSet<>();
@@ -534,12 +531,12 @@ class MntrMetricsCoverageTest {
       TestZkServer server, Map<String, Double> before, Workload load, String... names)
       throws Exception {
     load.run();
-    long deadline = System.nanoTime() + TIMEOUT_NANOS;
-    Set<String> unchanged = notIncreased(before, mntr(server), names);
-    while (!unchanged.isEmpty() && System.nanoTime() - deadline < 0) {
-      unchanged = notIncreased(before, mntr(server), names);
-    }
-    assertEquals(Set.of(), unchanged, "metrics that did not increase");
+    Await.eventually(
+        () ->
+            assertEquals(
+                Set.of(),
+                notIncreased(before, mntr(server), names),
+                "metrics that did not increase"));
     Map<String, Double> after = mntr(server);
     for (String name : names) {
       System.out.printf(
@@ -564,21 +561,20 @@ class MntrMetricsCoverageTest {
    * the sample count is returned.
    */
   private static Map<String, Double> mntr(TestZkServer server) throws IOException {
-    String text = "";
-    long deadline = System.nanoTime() + TIMEOUT_NANOS;
-    while (text.isEmpty()) {
-      try (RawZkClient client = server.rawClient()) {
-        client.sendBytes("mntr".getBytes(StandardCharsets.US_ASCII));
-        text = new String(client.receiveAll(), StandardCharsets.UTF_8);
-      } catch (SocketException rejected) {
-        // Closed connections count toward maxCnxns until the server notices that they are closed.
-        assertTrue(
-            System.nanoTime() - deadline < 0,
-            "mntr connections were still rejected at the timeout");
-      }
-    }
+    StringBuilder text = new StringBuilder();
+    Await.strictly(
+        "a response to mntr",
+        () -> {
+          try (RawZkClient client = server.rawClient()) {
+            client.sendBytes("mntr".getBytes(StandardCharsets.US_ASCII));
+            text.append(new String(client.receiveAll(), StandardCharsets.UTF_8));
+          } catch (SocketException rejected) {
+            // Closed connections count toward maxCnxns until the server notices their end.
+          }
+          return !text.isEmpty();
+        });
     Map<String, Double> metrics = new TreeMap<>();
-    for (String line : text.split("\n", -1)) {
+    for (String line : text.toString().split("\n", -1)) {
       String[] fields = line.split("\t", -1);
       if (fields.length != 2 || fields[0].equals("zk_version") || fields[0].endsWith("_state")) {
         continue;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.zookeeper.CreateMode;
@@ -36,18 +37,18 @@ class ReadOnlyModeTest {
       assertEquals("rw", ensemble.fourLetterWord(1, "isro"));
       ensemble.stop(2);
       ensemble.stop(3);
-      ensemble.await("read-only mode", () -> ensemble.fourLetterWord(1, "isro").equals("ro"));
+      Await.strictly("read-only mode", () -> ensemble.fourLetterWord(1, "isro").equals("ro"));
       assertEquals("read-only", ensemble.mode(1));
       assertTrue(
           ensemble.fourLetterWord(1, "srvr").contains("READ-ONLY mode; serving only read-only"));
       try (ZooKeeper reader = readOnlyClient(ensemble)) {
-        ensemble.await(
+        Await.strictly(
             "the client to connect read-only", () -> reader.getState() == States.CONNECTEDREADONLY);
         assertArrayEquals(new byte[] {1}, reader.getData("/kept", false, null));
         assertWritesRejected(reader);
         ensemble.start(2);
         ensemble.awaitLeader();
-        ensemble.await(
+        Await.strictly(
             "the client to reconnect read-write", () -> reader.getState() == States.CONNECTED);
         reader.create("/again", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         assertNotNull(reader.exists("/again", false));

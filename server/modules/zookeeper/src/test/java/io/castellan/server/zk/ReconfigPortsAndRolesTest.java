@@ -3,6 +3,7 @@ package io.castellan.server.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -63,10 +64,10 @@ class ReconfigPortsAndRolesTest {
       assertEquals(3, ensemble.awaitLeader());
 
       reconfigure(ensemble, 1, serverLine(ensemble, 2, quorumPort, electionPort));
-      ensemble.await(
+      Await.strictly(
           "the new quorum and election ports to open",
           () -> isListening(LOCALHOST, quorumPort) && isListening(LOCALHOST, electionPort));
-      ensemble.await(
+      Await.strictly(
           "the old quorum and election ports to close",
           () ->
               !isListening(LOCALHOST, ensemble.quorumPort(2))
@@ -126,7 +127,7 @@ class ReconfigPortsAndRolesTest {
           assertEquals(0, client.exists("/before", false).getVersion());
         }
       }
-      ensemble.await("the new quorum port to open", () -> isListening(LOCALHOST, port));
+      Await.strictly("the new quorum port to open", () -> isListening(LOCALHOST, port));
     }
   }
 
@@ -143,9 +144,9 @@ class ReconfigPortsAndRolesTest {
           "server.3=127.0.0.3:%d:%d:participant;127.0.0.1:%d"
               .formatted(ensemble.quorumPort(3), ensemble.electionPort(3), ensemble.port(3));
       reconfigure(ensemble, 1, participantLine);
-      ensemble.await(
+      Await.strictly(
           "the observer to become a follower", () -> ensemble.mode(3).equals("follower"));
-      ensemble.await(
+      Await.strictly(
           "the observer master port to open", () -> isListening("127.0.0.3", observerPort));
       assertNull(ensemble.failure.get());
     }

@@ -3,6 +3,7 @@ package io.castellan.server.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Connect;
@@ -33,7 +34,7 @@ class StalledQuorumTest {
                 .with("syncLimit", "1000");
         ScriptedZabFollower follower = new ScriptedZabFollower(ensemble, 1, 2)) {
       follower.follow();
-      ensemble.await("the leader to serve clients", () -> ensemble.mode(2).equals("leader"));
+      Await.strictly("the leader to serve clients", () -> ensemble.mode(2).equals("leader"));
       try (RawZkClient busy = connect(ensemble, follower);
           RawZkClient idle = connect(ensemble, follower)) {
         for (int i = 0; i <= OUTSTANDING_LIMIT; i++) {

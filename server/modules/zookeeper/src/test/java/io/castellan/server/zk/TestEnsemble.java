@@ -1,12 +1,12 @@
 package io.castellan.server.zk;
 
 import static java.util.Objects.requireNonNull;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,10 +26,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
@@ -291,7 +288,7 @@ public final class TestEnsemble implements AutoCloseable {
   /** Returns an Apache ZooKeeper client that is connected to the given server. */
   public ZooKeeper client(long id) throws Exception {
     ZooKeeper client = new ZooKeeper("127.0.0.1:" + port(id), 20_000, event -> {});
-    await("the client to connect", () -> client.getState().isConnected());
+    Await.strictly("the client to connect", () -> client.getState().isConnected());
     return client;
   }
 
@@ -299,29 +296,13 @@ public final class TestEnsemble implements AutoCloseable {
    * Waits until there is a leader and every running server is serving, and returns the leader's id.
    */
   public long awaitLeader() throws InterruptedException {
-    await(
+    Await.strictly(
         "a leader among servers " + servers.keySet(),
         () ->
             leader() != 0
                 && servers.keySet().stream()
                     .allMatch(id -> List.of("leader", "follower", "observer").contains(mode(id))));
     return leader();
-  }
-
-  void await(String description, BooleanSupplier condition) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + TIMEOUT_MS * 1_000_000;
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() - deadlineNanos > 0) {
-        throw new AssertionError(
-            "Timed out after " + TIMEOUT_MS + " ms waiting for " + description);
-      }
-      pause(20);
-    }
-  }
-
-  /** Sleeps between polls. */
-  static void pause(long ms) throws InterruptedException {
-    assertFalse(new CountDownLatch(1).await(ms, TimeUnit.MILLISECONDS));
   }
 
   @Override

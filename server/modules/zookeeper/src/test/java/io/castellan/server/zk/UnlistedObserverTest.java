@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.logging.LoggerCapture;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ class UnlistedObserverTest {
       assertTrue(ensemble.fourLetterWord(follower, "conf").lines().anyMatch("version=0"::equals));
 
       ensemble.stop(follower);
-      ensemble.await(
+      Await.strictly(
           "the loss of the quorum", () -> ensemble.leader() == 0 && ensemble.mode(3).isEmpty());
 
       ensemble.start(follower);
@@ -102,7 +103,7 @@ class UnlistedObserverTest {
   private static void assertRejected(TestEnsemble ensemble, String reason) throws Exception {
     try (LoggerCapture log = new LoggerCapture("io.castellan.server")) {
       ensemble.start(3);
-      ensemble.await(reason, () -> log.lines().stream().anyMatch(line -> line.contains(reason)));
+      Await.strictly(reason, () -> log.lines().stream().anyMatch(line -> line.contains(reason)));
     }
     assertEquals("", ensemble.mode(3));
   }

@@ -6,15 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.storage.StorageException;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
@@ -31,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("try")
 @Tag("slow")
 class ZkDeletedDataFilesTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path directory;
   @TempDir Path crashCopyDir;
@@ -43,7 +40,7 @@ class ZkDeletedDataFilesTest {
       create(client, "/before");
       delete("log.");
       create(client, "/unlinked");
-      await(() -> files("snapshot.").size() > 1);
+      Await.strictly(() -> files("snapshot.").size() > 1);
       create(client, "/after");
       copyFilesToSimulateCrash();
     }
@@ -57,7 +54,7 @@ class ZkDeletedDataFilesTest {
       create(client, "/before");
       Files.write(files("log.").get(0), new byte[0]);
       create(client, "/behind-the-hole");
-      await(() -> files("snapshot.").size() > 1);
+      Await.strictly(() -> files("snapshot.").size() > 1);
       create(client, "/after");
     }
     assertEquals(1, files("truncated-log.").size());
@@ -69,9 +66,9 @@ class ZkDeletedDataFilesTest {
     try (TestZkServer server = TestZkServer.start(directory);
         ZooKeeper client = server.client()) {
       create(client, "/before");
-      await(() -> files("unfinished-snapshot").isEmpty());
+      Await.strictly(() -> files("unfinished-snapshot").isEmpty());
       delete("snapshot.");
-      await(() -> !files("snapshot.").isEmpty());
+      Await.strictly(() -> !files("snapshot.").isEmpty());
       copyFilesToSimulateCrash();
     }
     assertNodes(crashCopyDir, "before");
@@ -97,7 +94,7 @@ class ZkDeletedDataFilesTest {
         Path file = ensemble.dataDir(1).resolve("version-2").resolve(name);
         String epoch = Files.readString(file);
         Files.delete(file);
-        await(() -> Files.exists(file));
+        Await.strictly(() -> Files.exists(file));
         assertEquals(epoch, Files.readString(file));
       }
     }
@@ -165,14 +162,6 @@ class ZkDeletedDataFilesTest {
   private List<Path> files(String prefix) throws IOException {
     try (Stream<Path> files = Files.list(directory.resolve("version-2"))) {
       return files.filter(file -> String.valueOf(file.getFileName()).startsWith(prefix)).toList();
-    }
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
-    while (!condition.call()) {
-      assertTrue(System.nanoTime() - deadlineNanos < 0, "the condition was never met");
-      LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
     }
   }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.jute.JuteWriter;
@@ -90,7 +91,7 @@ class ZkEnsembleIntegrationTest {
                   throw new UncheckedIOException(e);
                 }
               });
-      ensemble.await(
+      Await.strictly(
           "a response to srvr",
           () -> ensemble.fourLetterWord(1, "srvr").contains("not currently serving requests"));
       assertFalse(started.isDone());
@@ -198,11 +199,13 @@ class ZkEnsembleIntegrationTest {
       Connect.Response session = abandoned.connect(0, new byte[16], 3000);
       current.connect(session.sessionId(), session.password(), 3000);
       CompletableFuture<Void> closed = CompletableFuture.runAsync(() -> awaitClose(abandoned));
-      while (!closed.isDone()) {
-        current.send(-2, OpCode.PING, nothing -> {});
-        assertEquals(-2, current.receive().header().xid());
-        TestEnsemble.pause(20);
-      }
+      Await.strictly(
+          "the old connection to close",
+          () -> {
+            current.send(-2, OpCode.PING, nothing -> {});
+            assertEquals(-2, current.receive().header().xid());
+            return closed.isDone();
+          });
       closed.get();
       current.send(1, OpCode.CREATE, new Create.Request("/alive", null, Acl.OPEN, 0)::write);
       assertEquals(0, current.receive().header().err());
@@ -235,7 +238,7 @@ class ZkEnsembleIntegrationTest {
       ensemble.stop(oldLeader);
       assertNotEquals(oldLeader, ensemble.awaitLeader());
     }
-    ensemble.await(
+    Await.strictly(
         "no outstanding requests", () -> ensemble.metric(follower, "outstanding_requests") == 0);
   }
 
@@ -322,20 +325,19 @@ class ZkEnsembleIntegrationTest {
     void run() throws KeeperException, InterruptedException;
   }
 
-  private void retryOnConnectionLoss(Call call) throws Exception {
-    for (int retriesLeft = 200; ; retriesLeft--) {
-      try {
-        call.run();
-        return;
-      } catch (KeeperException.ConnectionLossException e) {
-        if (retriesLeft == 0) {
-          throw e;
-        }
-        TestEnsemble.pause(50);
-      } catch (KeeperException.NodeExistsException e) {
-        return; // An earlier attempt created the znode before its connection was lost.
-      }
-    }
+  private void retryOnConnectionLoss(Call call) {
+    Await.strictly(
+        "the client to reconnect",
+        () -> {
+          try {
+            call.run();
+            return true;
+          } catch (KeeperException.ConnectionLossException e) {
+            return false;
+          } catch (KeeperException.NodeExistsException e) {
+            return true; // An earlier attempt created the znode before the connection loss.
+          }
+        });
   }
 
   private ZooKeeper client(long id) throws Exception {
@@ -345,7 +347,7 @@ class ZkEnsembleIntegrationTest {
   }
 
   private void awaitConnected(ZooKeeper client) throws InterruptedException {
-    ensemble.await("the client to connect", () -> client.getState().isConnected());
+    Await.strictly("the client to connect", () -> client.getState().isConnected());
   }
 
   private static byte[] bytes(String text) {

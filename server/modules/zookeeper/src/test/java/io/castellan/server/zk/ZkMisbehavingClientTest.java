@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.jute.JuteWriter;
@@ -32,6 +33,7 @@ import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -295,16 +297,15 @@ class ZkMisbehavingClientTest {
             });
       }
       clients.remove(0).close();
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-      while (true) {
-        try (RawZkClient retry = server.rawClient()) {
-          retry.connect(0, new byte[16], 10_000);
-          break;
-        } catch (IOException stillRejected) {
-          assertTrue(
-              System.nanoTime() < deadline, "the connection slot was not released within 10 s");
-        }
-      }
+      Await.until(
+          "a free connection slot",
+          Duration.ofSeconds(10),
+          () -> {
+            try (RawZkClient retry = server.rawClient()) {
+              retry.connect(0, new byte[16], 10_000);
+              return true;
+            }
+          });
       for (RawZkClient client : clients) {
         client.close();
       }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.Exists;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +37,7 @@ class ZkMonitoringOutputTest {
       assertTrue(ensemble.prometheus(follower).contains("\nznode_count "));
 
       ensemble.stop(follower);
-      ensemble.await("the leader to lose its quorum", () -> ensemble.mode(leader).isEmpty());
+      Await.strictly("the leader to lose its quorum", () -> ensemble.mode(leader).isEmpty());
       String withoutQuorum = ensemble.prometheus(leader);
       assertFalse(withoutQuorum.contains("synced_followers"));
       assertFalse(withoutQuorum.contains("znode_count"));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,8 +49,8 @@ class ZkObserverSyncTest {
         ensemble.stop(firstMaster);
         long secondMaster = awaitObserverMaster(ensemble, ensemble.awaitLeader());
         assertEquals(6 - leader - firstMaster, secondMaster);
-        ensemble.await("the client to reconnect", () -> client.getState().isConnected());
-        ensemble.await(
+        Await.strictly("the client to reconnect", () -> client.getState().isConnected());
+        Await.strictly(
             "the session's ephemeral znode to be readable", () -> exists(client, "/through"));
       }
       assertNull(ensemble.failure.get());
@@ -68,7 +69,7 @@ class ZkObserverSyncTest {
   private static long awaitObserverMaster(TestEnsemble ensemble, long leader)
       throws InterruptedException {
     List<Long> followers = LongStream.of(1, 2, 3).filter(id -> id != leader).boxed().toList();
-    ensemble.await(
+    Await.strictly(
         "a follower to become observer master",
         () -> followers.stream().anyMatch(id -> ensemble.metric(id, "synced_observers") == 1));
     return followers.stream()
@@ -125,7 +126,7 @@ class ZkObserverSyncTest {
                 + ":participant;127.0.0.1:"
                 + ensemble.port(OBSERVER);
         admin.reconfigure("server.4=127.0.0.1:" + addresses, null, null, -1, null);
-        ensemble.await(
+        Await.strictly(
             "the observer to become a follower", () -> ensemble.mode(OBSERVER).equals("follower"));
         admin.create("/after", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -52,7 +53,7 @@ class ZkQuorumConfigOptionsTest {
       ensemble.start(4);
       ensemble.awaitLeader();
       ensemble.stop(5);
-      ensemble.await("the remaining servers to have no leader", () -> ensemble.leader() == 0);
+      Await.strictly("the remaining servers to have no leader", () -> ensemble.leader() == 0);
       ensemble.start(5);
       ensemble.awaitLeader();
       write(ensemble, 4, "/again");
@@ -69,7 +70,7 @@ class ZkQuorumConfigOptionsTest {
             .with("admin.serverAddress", "127.0.0.1")
             .with("admin.serverPort", "0")) {
       ensemble.startAll();
-      ensemble.await("server 1 to become a follower", () -> ensemble.mode(1).equals("follower"));
+      Await.strictly("server 1 to become a follower", () -> ensemble.mode(1).equals("follower"));
       write(ensemble, 1, "/through-the-follower");
 
       assertTrue(ensemble.fourLetterWord(2, "srvr").contains("not currently serving requests"));

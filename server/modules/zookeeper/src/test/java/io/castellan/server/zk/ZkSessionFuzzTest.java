@@ -1,8 +1,8 @@
 package io.castellan.server.zk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
@@ -26,12 +26,12 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -222,13 +222,11 @@ class ZkSessionFuzzTest {
     }
   }
 
-  private static void awaitGauge(TestZkServer server, String gauge, long expected)
-      throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (readGauge(server, gauge) != expected) {
-      assertTrue(System.nanoTime() < deadline, () -> gauge + " did not settle at " + expected);
-      TimeUnit.MILLISECONDS.sleep(10);
-    }
+  private static void awaitGauge(TestZkServer server, String gauge, long expected) {
+    Await.strictly(
+        gauge + " to settle at " + expected,
+        Duration.ofSeconds(10),
+        () -> readGauge(server, gauge) == expected);
   }
 
   private static long readGauge(TestZkServer server, String gauge) throws IOException {

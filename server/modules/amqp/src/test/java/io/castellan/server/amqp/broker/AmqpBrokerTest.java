@@ -1,6 +1,5 @@
 package io.castellan.server.amqp.broker;
 
-import static io.castellan.server.amqp.MemoryCluster.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,6 +20,7 @@ import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Passwords;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -85,7 +85,7 @@ class AmqpBrokerTest {
       owner.queueBind(queue, "amq.topic", "a.*");
       owner.queueBind(queue, "amq.topic", "*.b");
     }
-    await(
+    Await.strictly(
         "the bindings",
         () ->
             cluster.server(1).broker().definitions().version()
@@ -168,7 +168,7 @@ class AmqpBrokerTest {
     Alarms alarms = cluster.server(0).broker().alarms();
     alarms.forceMemory(true);
     try {
-      await("the alarm", () -> cluster.server(1).broker().blockedReason() != null);
+      Await.strictly("the alarm", () -> cluster.server(1).broker().blockedReason() != null);
       publisher.basicPublish("", "blocked", null, BODY);
       assertEquals("low on memory", notices.poll(60, SECONDS));
       assertNull(reader.basicGet("blocked", true));
@@ -215,11 +215,12 @@ class AmqpBrokerTest {
       channel.basicConsume("far", true, (tag, delivery) -> got.add(delivery.getBody()), tag -> {});
       channel.basicPublish("", "far", null, body);
       channel.basicPublish("", "far", null, BODY);
-      await("the delivery to wait", pool::isContended);
+      Await.strictly("the delivery to wait", pool::isContended);
       assertNull(got.poll());
     }
     assertArrayEquals(body, got.poll(60, SECONDS));
     assertArrayEquals(BODY, got.poll(60, SECONDS));
-    await("the leader's lease", () -> cluster.server(0).broker().memory().reads.used() == 0);
+    Await.strictly(
+        "the leader's lease", () -> cluster.server(0).broker().memory().reads.used() == 0);
   }
 }

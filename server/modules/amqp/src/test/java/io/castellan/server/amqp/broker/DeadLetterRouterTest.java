@@ -1,12 +1,12 @@
 package io.castellan.server.amqp.broker;
 
-import static io.castellan.server.amqp.MemoryCluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.rabbitmq.client.Channel;
 import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.definition.ShardId;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ class DeadLetterRouterTest {
   }
 
   private void awaitCount(String queue, int count) throws Exception {
-    await(count + " messages in " + queue, () -> channel.messageCount(queue) >= count);
+    Await.strictly(count + " messages in " + queue, () -> channel.messageCount(queue) >= count);
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.castellan.server.amqp.MemoryLog;
 import io.castellan.server.amqp.catalog.InternalTopic;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.ShardId;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -36,7 +37,7 @@ class ExclusiveQueuesTest {
       channel.basicPublish("", "stuck", null, new byte[1]);
       connection.abort(100);
 
-      MemoryCluster.await("the queue's end", () -> definitions.queue("/", "own") == null);
+      Await.strictly("the queue's end", () -> definitions.queue("/", "own") == null);
       log.release();
     }
   }
@@ -52,7 +53,7 @@ class ExclusiveQueuesTest {
       log.release();
       broker.syncDefinitions().get();
 
-      MemoryCluster.await("the queue's end", () -> broker.definitions().queue("/", "own") == null);
+      Await.strictly("the queue's end", () -> broker.definitions().queue("/", "own") == null);
     }
   }
 }

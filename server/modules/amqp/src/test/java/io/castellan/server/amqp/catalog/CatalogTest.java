@@ -1,6 +1,5 @@
 package io.castellan.server.amqp.catalog;
 
-import static io.castellan.server.amqp.MemoryCluster.await;
 import static io.castellan.server.amqp.catalog.CatalogLoader.KEYS;
 import static io.castellan.server.amqp.catalog.CatalogLoader.VALUES;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -37,6 +36,7 @@ import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.server.logs.Fragments;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -118,7 +118,7 @@ class CatalogTest {
     assertFalse(submit(1, new Change.Create(Vhost.named("early"))).get());
     submit(1, new Change.Delete(Vhost.named("early").key())).get();
     assertNull(on(1).exchange("early", "amq.topic"));
-    await("the other copy", () -> on(0).vhost("early") == null);
+    Await.strictly("the other copy", () -> on(0).vhost("early") == null);
 
     Future<Boolean> refused =
         submit(1, new Change.Put(new Permission("early", "guest", "", "", "")));
@@ -150,13 +150,13 @@ class CatalogTest {
   @Test
   void uncommittedChangeIsInvisibleAndIsRepeatedToTheNextWriter() throws Exception {
     cluster.start(1, Map.of());
-    await("a second replica", () -> log.placement().isr().size() == 2);
+    Await.strictly("a second replica", () -> log.placement().isr().size() == 2);
     int writer = log.placement().leader();
     int other = 1 - writer;
     log.hold();
     Future<Boolean> created = submit(other, new Change.Create(Vhost.named("v")));
     byte[] key = KEYS.toBytes(Vhost.named("v").key());
-    await(
+    Await.strictly(
         "the append",
         () -> log.records().stream().anyMatch(entry -> Arrays.equals(key, entry.key())));
     assertFalse(created.isDone());
@@ -172,7 +172,7 @@ class CatalogTest {
   void levelIsThatOfTheOldestMemberAndIsRestatedAfterAnOldWriter() throws Exception {
     Member self = cluster.start(1, Map.of()).broker().self();
     submit(0, new Change.Put(asOldNodeReads(self))).get();
-    await("the restated member", () -> on(0).level() == FormatLevel.CURRENT);
+    Await.strictly("the restated member", () -> on(0).level() == FormatLevel.CURRENT);
     assertEquals(self, on(0).member(1));
 
     submit(0, new Change.Put(asOldNodeReads(new Member(2, "old", 1)))).get();
@@ -238,7 +238,7 @@ class CatalogTest {
     try (Connection connection = cluster.connect(0)) {
       assertEquals(1, connection.createChannel().queueDelete("q").getMessageCount());
     }
-    await("the deletion", () -> on(0).isDeleted(queue.id()));
+    Await.strictly("the deletion", () -> on(0).isDeleted(queue.id()));
   }
 
   @Test
@@ -260,7 +260,8 @@ class CatalogTest {
     Queue lost = queueWithMessage();
     log.truncate(kept);
 
-    await("the shorter history", () -> on(0).vhost("v") == null && on(0).queue("/", "q") == null);
+    Await.strictly(
+        "the shorter history", () -> on(0).vhost("v") == null && on(0).queue("/", "q") == null);
     assertFalse(on(0).isDeleted(lost.id()));
     assertTrue(queueWithMessage().id() > lost.id());
   }

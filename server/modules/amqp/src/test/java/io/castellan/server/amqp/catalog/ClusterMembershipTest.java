@@ -1,6 +1,5 @@
 package io.castellan.server.amqp.catalog;
 
-import static io.castellan.server.amqp.MemoryCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +12,7 @@ import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,10 +41,10 @@ class ClusterMembershipTest {
               forgotten ? new Change.Delete(silent.self().key()) : new Change.Down(silent.self()))
           .get();
 
-      await("the connection to close", () -> !owner.isOpen());
+      Await.strictly("the connection to close", () -> !owner.isOpen());
       assertEquals(
           320, ((AMQP.Connection.Close) owner.getCloseReason().getReason()).getReplyCode());
-      await("the node to join again", silent.membership()::isMember);
+      Await.strictly("the node to join again", silent.membership()::isMember);
       assertNull(silent.definitions().queue("/", "own"));
       try (Connection again = cluster.connect(1);
           Connection other = cluster.connect(0)) {
@@ -52,7 +52,7 @@ class ClusterMembershipTest {
         channel.queueDeclarePassive("durable");
         channel.queueDeclare("own", false, true, false, null);
         other.createChannel().basicPublish("", "own", null, new byte[1]);
-        await("the message", () -> channel.messageCount("own") == 1);
+        Await.strictly("the message", () -> channel.messageCount("own") == 1);
       }
     }
   }
@@ -65,7 +65,7 @@ class ClusterMembershipTest {
         cluster.start(node, Map.of());
       }
       AmqpBroker broker = cluster.server(0).broker();
-      await(
+      Await.strictly(
           "five replicas",
           () ->
               InternalTopic.DEFINITIONS.view(broker.cluster()).partitions().get(0).isr().size()
@@ -125,7 +125,7 @@ class ClusterMembershipTest {
       cluster.skip(4000);
       cluster.stop(1);
       cluster.stop(2);
-      await(
+      Await.strictly(
           "clients to be sent away",
           () -> {
             cluster.skip(500);

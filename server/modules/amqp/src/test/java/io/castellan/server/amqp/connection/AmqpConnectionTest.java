@@ -1,6 +1,5 @@
 package io.castellan.server.amqp.connection;
 
-import static io.castellan.server.amqp.MemoryCluster.await;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -19,6 +18,7 @@ import io.castellan.amqp.protocol.TxMethod;
 import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.MemoryLog;
 import io.castellan.server.amqp.definition.ShardId;
+import io.castellan.testing.Await;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -85,7 +85,7 @@ class AmqpConnectionTest {
     try {
       int before = log.records().size();
       client.write(RawAmqpClient.publish("held", BODY));
-      await("the append", () -> log.records().size() > before);
+      Await.strictly("the append", () -> log.records().size() > before);
       client.send(1, new BasicMethod.Get("held", true));
       client.send(1, new BasicMethod.Qos(0, 1, false));
       call(2, new ChannelMethod.Open(), ChannelMethod.OpenOk.class);
@@ -142,6 +142,6 @@ class AmqpConnectionTest {
     client.write(RawAmqpClient.publish("lost", BODY));
     disconnect();
     connect();
-    await("both messages", () -> declare(1, "lost") == 2);
+    Await.strictly("both messages", () -> declare(1, "lost") == 2);
   }
 }

@@ -1,6 +1,5 @@
 package io.castellan.server.amqp.connection;
 
-import static io.castellan.server.amqp.MemoryCluster.await;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -27,6 +26,7 @@ import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.MessageMemory;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -111,10 +111,10 @@ class BackpressureTest {
   @AfterEach
   void everythingIsReturned() throws Exception {
     clients.close();
-    await(
+    Await.strictly(
         "empty pools",
         () -> pools().stream().allMatch(pool -> used(pool) == 0 && !pool.isContended()));
-    await("no connections", () -> connections() == 0);
+    Await.strictly("no connections", () -> connections() == 0);
   }
 
   private static int connections() {
@@ -164,7 +164,7 @@ class BackpressureTest {
     noAck.consume("busy", true);
     getting.send(1, new BasicMethod.Get("busy", true));
     returned.write(RawAmqpClient.publish("nowhere", LARGE));
-    await("one message for each", () -> channel.messageCount("busy") == 1);
+    Await.strictly("one message for each", () -> channel.messageCount("busy") == 1);
 
     assertArrayEquals(LARGE, channel.basicGet("busy", true).getBody());
     assertArrayEquals(LARGE, acking.bodyOf(BasicMethod.Deliver.class));
@@ -181,14 +181,14 @@ class BackpressureTest {
       fill(queue);
       channel.queueBind(queue, "amq.fanout", "");
       busy.consume(queue, true);
-      await("the consumer", () -> channel.consumerCount(queue) == 1);
+      Await.strictly("the consumer", () -> channel.consumerCount(queue) == 1);
     }
     channel.basicPublish("amq.fanout", "", null, LARGE);
     fill("behind-fan", LARGE);
-    await("the first delivery", () -> used(memory.sockets) >= FrameOutput.CHUNK_BYTES);
+    Await.strictly("the first delivery", () -> used(memory.sockets) >= FrameOutput.CHUNK_BYTES);
     assertArrayEquals(LARGE, channel.basicGet("behind-fan", true).getBody());
     busy.close();
-    await(
+    Await.strictly(
         "the messages that were never sent",
         () ->
             channel.messageCount("fan-1")
@@ -208,7 +208,7 @@ class BackpressureTest {
     slow.consume("mixed", true);
     for (int i = 0; i < bodies.length; i++) {
       if (i % 20 == 1) {
-        await("a backlog", () -> used(memory.deliveries) > 0);
+        Await.strictly("a backlog", () -> used(memory.deliveries) > 0);
         try (Lease all = memory.deliveries.lease(ROOM_BYTES)) {
           all.granted().get(60, SECONDS);
         }
@@ -225,20 +225,20 @@ class BackpressureTest {
     broker.alarms().setDiskLimit(Long.MAX_VALUE);
     try {
       raw().consume("no-disk", false);
-      await("the first delivery", () -> used(memory.sockets) >= FrameOutput.CHUNK_BYTES);
+      Await.strictly("the first delivery", () -> used(memory.sockets) >= FrameOutput.CHUNK_BYTES);
       consume(channel, "no-disk-other");
-      await("the second to wait", memory.deliveries::isContended);
+      Await.strictly("the second to wait", memory.deliveries::isContended);
       assertEquals(2, connections());
-      await(
+      Await.strictly(
           "the drop",
           () -> {
             cluster.skip(200);
             return connections() == 1;
           });
-      await("the requeue", () -> channel.messageCount("no-disk") == 1);
+      Await.strictly("the requeue", () -> channel.messageCount("no-disk") == 1);
     } finally {
       broker.alarms().setDiskLimit(limit);
-      await(
+      Await.strictly(
           "the end of the alarm",
           () -> {
             broker.checkAlarms().get();
@@ -256,7 +256,7 @@ class BackpressureTest {
     try (Lease all = memory.deliveries.lease(ROOM_BYTES)) {
       all.granted().get(60, SECONDS);
       BlockingQueue<Delivery> got = consume(channel, "limit");
-      await("the delivery to wait", memory.deliveries::isContended);
+      Await.strictly("the delivery to wait", memory.deliveries::isContended);
       assertArrayEquals(SMALL, next(consume(channel, "small")).getBody());
       channel.basicCancel("limit");
       assertNull(got.poll());
@@ -306,10 +306,10 @@ class BackpressureTest {
     RawAmqpClient slow = raw();
     ByteBuf frames = RawAmqpClient.publish("turns", LARGE);
     slow.write(frames.readSlice(1000));
-    await("its lease", () -> used(memory.arrivals) == LARGE.length);
+    Await.strictly("its lease", () -> used(memory.arrivals) == LARGE.length);
     fill("turns", LARGE);
     slow.write(frames);
-    await("both messages", () -> channel.messageCount("turns") == 2);
+    Await.strictly("both messages", () -> channel.messageCount("turns") == 2);
   }
 
   @Test
@@ -333,7 +333,7 @@ class BackpressureTest {
       most.granted().get(60, SECONDS);
       log.hold();
       client.send(1, new TxMethod.Commit());
-      await("the second message to wait", memory.writes::isContended);
+      Await.strictly("the second message to wait", memory.writes::isContended);
     } finally {
       log.release();
     }
@@ -352,7 +352,7 @@ class BackpressureTest {
     client.skipTo(TxMethod.SelectOk.class);
     client.skipTo(TxMethod.SelectOk.class);
     try {
-      await(
+      Await.strictly(
           "the alarm",
           () -> {
             broker.alarms().setMemoryLimit(broker.alarms().memoryUsed() - LARGE.length / 2);
@@ -387,9 +387,9 @@ class BackpressureTest {
     try (Lease all = memory.deliveries.lease(ROOM_BYTES)) {
       all.granted().get(60, SECONDS);
       got = consume(channel, "failover");
-      await("the delivery to wait", memory.deliveries::isContended);
+      Await.strictly("the delivery to wait", memory.deliveries::isContended);
       cluster.log(shard.topic(), shard.partition()).beginEpoch();
-      await("the new leader's deliveries", () -> channel.messageCount("failover") == 0);
+      Await.strictly("the new leader's deliveries", () -> channel.messageCount("failover") == 0);
     }
     for (byte[] body : List.of(MEDIUM, SMALL, MEDIUM)) {
       Delivery delivery = next(got);
@@ -419,7 +419,7 @@ class BackpressureTest {
     try (Lease all = memory.deadLetters.lease(ROOM_BYTES)) {
       all.granted().get(60, SECONDS);
       channel.basicPublish("", "dying-large", null, MEDIUM);
-      await("the letter to wait", memory.deadLetters::isContended);
+      Await.strictly("the letter to wait", memory.deadLetters::isContended);
       channel.basicPublish("", "dying-small", null, SMALL);
       assertArrayEquals(SMALL, next(dead).getBody());
     }

@@ -18,6 +18,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.JwtValidationSettings;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -34,11 +35,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.jose4j.jwk.PublicJsonWebKey;
@@ -137,14 +135,6 @@ class SignedOAuthBearerMechanismTest {
 
   private String validToken() {
     return provider.sign(provider.claims("ann"));
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.call()) {
-      assertTrue(System.nanoTime() < deadline, "timed out");
-      LockSupport.parkNanos(5_000_000);
-    }
   }
 
   @Test
@@ -276,11 +266,11 @@ class SignedOAuthBearerMechanismTest {
     for (String body : List.of("<html>", "{}", oversized)) {
       provider.jwks = body;
       int requests = provider.jwksRequests.get();
-      await(() -> provider.jwksRequests.get() > requests + 2);
+      Await.strictly(() -> provider.jwksRequests.get() > requests + 2);
       assertTrue(present(mechanism, token).isComplete());
     }
     provider.rotateKey("second");
-    await(() -> !present(mechanism, token).isComplete());
+    Await.strictly(() -> !present(mechanism, token).isComplete());
   }
 
   @Test
@@ -293,7 +283,7 @@ class SignedOAuthBearerMechanismTest {
     String token = validToken();
     assertTrue(present(mechanism, token).isComplete());
     Files.writeString(file, keySet(newKey("second")));
-    await(() -> !present(mechanism, token).isComplete());
+    Await.strictly(() -> !present(mechanism, token).isComplete());
   }
 
   @Test

@@ -1,12 +1,12 @@
 package io.castellan.server.console.alerts;
 
-import static io.castellan.server.console.WebConsoleTestClient.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.console.health.ClusterProblemKind;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -70,13 +70,13 @@ class WebhookTest {
     receiver.respondWith(List.of(307));
     try (AlertSender sender = sender(receiver.url(), NEVER)) {
       sender.submit(notification("first"));
-      await(() -> sender.lastFailure() != null);
+      Await.strictly(() -> sender.lastFailure() != null);
       assertEquals("HTTP status 307; redirects are not followed", sender.lastFailure());
 
       sender.submit(notification("second"));
       assertEquals("first", nextSummary());
       assertEquals("second", nextSummary());
-      await(() -> sender.lastFailure() == null);
+      Await.strictly(() -> sender.lastFailure() == null);
     }
   }
 
@@ -87,7 +87,7 @@ class WebhookTest {
     try (AlertSender sender = sender(receiver.url(), Duration.ofMillis(20))) {
       sender.submit(notification("a"));
 
-      await(() -> sender.lastFailure() != null);
+      Await.strictly(() -> sender.lastFailure() != null);
       assertEquals("no complete response within 20 ms", sender.lastFailure());
     }
   }

@@ -26,6 +26,7 @@ import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +34,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -106,25 +106,23 @@ class AllApiVersionsTest {
 
   /** Waits until the offsets topic exists and the coordinator has loaded it. */
   private void findCoordinator() throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (true) {
-      FindCoordinator.Response found =
-          client.sendAndReceive(
-              FindCoordinator.Response.class,
-              ApiKey.FIND_COORDINATOR,
-              0,
-              new FindCoordinator.Request(SampleKafkaRequests.GROUP, (byte) 0, List.of()));
-      OffsetFetch.Response offsets =
-          client.sendAndReceive(
-              OffsetFetch.Response.class,
-              ApiKey.OFFSET_FETCH,
-              5,
-              new OffsetFetch.Request(SampleKafkaRequests.GROUP, List.of(), List.of(), false));
-      if (found.errorCode() == 0 && offsets.errorCode() == 0) {
-        return;
-      }
-      assertTrue(System.nanoTime() < deadline, found + " " + offsets);
-    }
+    Await.strictly(
+        "the coordinator to load",
+        () -> {
+          FindCoordinator.Response found =
+              client.sendAndReceive(
+                  FindCoordinator.Response.class,
+                  ApiKey.FIND_COORDINATOR,
+                  0,
+                  new FindCoordinator.Request(SampleKafkaRequests.GROUP, (byte) 0, List.of()));
+          OffsetFetch.Response offsets =
+              client.sendAndReceive(
+                  OffsetFetch.Response.class,
+                  ApiKey.OFFSET_FETCH,
+                  5,
+                  new OffsetFetch.Request(SampleKafkaRequests.GROUP, List.of(), List.of(), false));
+          return found.errorCode() == 0 && offsets.errorCode() == 0;
+        });
   }
 
   @AfterAll

@@ -2,7 +2,6 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
@@ -16,6 +15,7 @@ import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.network.ProduceMemoryLimiter;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.lane.Clock;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -23,8 +23,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -115,11 +113,7 @@ class BrokerBackpressureTest {
       try (RawKafkaClient blockedProducer = new RawKafkaClient(broker.address());
           RawKafkaClient other = new RawKafkaClient(broker.address())) {
         produce(blockedProducer, "slow", PartitionAppendRequest.ACKS_ALL);
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-        while (broker.partition("slow", 0).view().logEndOffset() == 0) {
-          assertTrue(System.nanoTime() < deadline, "timed out waiting for the append");
-          LockSupport.parkNanos(1_000_000);
-        }
+        Await.strictly("the append", () -> broker.partition("slow", 0).view().logEndOffset() > 0);
         for (int i = 0; i < 3; i++) {
           int sent = produce(other, "t", (short) 1);
           assertInstanceOf(Produce.Response.class, other.receive(ApiKey.PRODUCE, 9, sent));

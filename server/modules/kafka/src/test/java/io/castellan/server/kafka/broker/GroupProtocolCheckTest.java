@@ -20,6 +20,7 @@ import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.Await;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -29,7 +30,6 @@ import java.net.Socket;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -166,11 +166,7 @@ class GroupProtocolCheckTest {
       out.writeShort(0);
       out.writeShort(updateMetadata);
       out.flush();
-      long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-      while (compatibilityCheck.checkNewGroup() != expected && System.nanoTime() < untilNanos) {
-        Thread.onSpinWait();
-      }
-      assertEquals(expected, compatibilityCheck.checkNewGroup());
+      Await.strictly(expected.name(), () -> compatibilityCheck.checkNewGroup() == expected);
     }
   }
 

@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,14 +65,8 @@ class IdlePartitionReplicationTest {
 
   /** Fetches until a response contains a partition that matches the predicate. */
   private void awaitPartitionUpdate(
-      RawKafkaClient client, Predicate<Fetch.Response.PartitionData> expected) throws Exception {
-    long startNanos = System.nanoTime();
-    while (System.nanoTime() - startNanos < ThreeBrokerTestCluster.TIMEOUT_NANOS) {
-      if (partitionsOf(fetch(client, 10)).stream().anyMatch(expected)) {
-        return;
-      }
-    }
-    throw new AssertionError("the follower did not receive the update within a minute");
+      RawKafkaClient client, Predicate<Fetch.Response.PartitionData> expected) {
+    Await.strictly("the update", () -> partitionsOf(fetch(client, 10)).stream().anyMatch(expected));
   }
 
   private static void produce(TestBrokerWithoutZooKeeper broker) throws Exception {

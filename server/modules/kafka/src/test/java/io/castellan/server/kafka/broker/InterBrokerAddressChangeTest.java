@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.broker;
 
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
@@ -43,7 +44,7 @@ class InterBrokerAddressChangeTest {
                           AlterConfigOp.OpType.SET))))
           .all()
           .get(60, TimeUnit.SECONDS);
-      ThreeBrokerTestCluster.await(
+      Await.strictly(
           () ->
               admin.describeCluster().nodes().get(60, TimeUnit.SECONDS).stream()
                   .anyMatch(node -> node.id() == MOVED && node.port() == port));

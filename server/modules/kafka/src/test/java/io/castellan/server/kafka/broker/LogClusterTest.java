@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -13,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.RecordLog;
 import io.castellan.server.logs.RecordLog.Entry;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -76,7 +76,7 @@ class LogClusterTest {
                 "replica.fetch.response.max.bytes", "1048576",
                 "socket.request.max.bytes", "1048576",
                 "compression.type", "gzip"));
-    await(() -> logs(0).liveBrokers().size() == 3);
+    Await.strictly(() -> logs(0).liveBrokers().size() == 3);
     List<List<Integer>> replicas = List.of(List.of(0, 1, 2), List.of(1, 2, 0), List.of(2, 0, 1));
     Map<String, String> config =
         Map.of("flush.messages", "1", "segment.bytes", String.valueOf(SEGMENT_BYTES));
@@ -107,7 +107,8 @@ class LogClusterTest {
 
     RecordLog follower = logs(2).log(TOPIC, 0);
     assertFalse(append(follower, epoch, 200, new byte[1]).get());
-    await(() -> new RecordLog.State(RecordLog.FOLLOWER, 0, 200, 200).equals(follower.state()));
+    Await.strictly(
+        () -> new RecordLog.State(RecordLog.FOLLOWER, 0, 200, 200).equals(follower.state()));
     List<Entry> read = follower.read(5, 8, 1 << 16);
     assertEquals(List.of(5L, 6L, 7L), read.stream().map(Entry::offset).toList());
     assertArrayEquals(new byte[] {7}, read.get(2).value());
@@ -129,7 +130,7 @@ class LogClusterTest {
     leader.deleteBefore(1);
     for (int id = 0; id < 3; id++) {
       Path directory = cluster.directory(id).resolve(TOPIC + "-1");
-      await(
+      Await.strictly(
           () -> {
             try (Stream<Path> files = Files.list(directory)) {
               return files.noneMatch(file -> file.toString().contains("0".repeat(20) + ".log"));
@@ -143,7 +144,7 @@ class LogClusterTest {
   void aLeaderThatCannotReadItsLogGivesWay(@TempDir Path dir) throws Exception {
     try (ThreeBrokerTestCluster own = new ThreeBrokerTestCluster(dir, Map.of())) {
       LogCluster logs = own.broker(0).logCluster();
-      await(() -> logs.liveBrokers().size() == 3);
+      Await.strictly(() -> logs.liveBrokers().size() == 3);
       logs.createTopic(TOPIC, List.of(List.of(0, 1)), Map.of("flush.messages", "1")).get();
       RecordLog leader = logs.log(TOPIC, 0);
       assertTrue(append(leader, awaitLeading(leader), 0, new byte[1]).get());
@@ -176,7 +177,8 @@ class LogClusterTest {
             });
 
     logs(2).reassign(topic, Map.of(0, List.of(1, 0))).get();
-    await(() -> logs(2).partitions(topic).stream().anyMatch(state -> state.isr().size() == 2));
+    Await.strictly(
+        () -> logs(2).partitions(topic).stream().anyMatch(state -> state.isr().size() == 2));
     logs(2).electPreferred(topic, List.of(0)).get();
 
     assertEquals(1, leading.get().endOffset());
@@ -194,7 +196,7 @@ class LogClusterTest {
     assertTrue(
         logs(1).createTopic(topic, List.of(List.of(1)), Map.of("retention.ms", "5000000")).get());
     logs(2).configure(topic, Map.of("retention.ms", "", "retention.bytes", "7000000")).get();
-    await(
+    Await.strictly(
         () ->
             Map.of("retention.bytes", "7000000")
                 .equals(cluster.broker(1).lifecycle().metadataCache().image().topicConfig(topic)));
@@ -202,17 +204,17 @@ class LogClusterTest {
         ExecutionException.class,
         () -> logs(2).configure(topic, Map.of("retention.ms", "soon")).get());
     try (Admin admin = cluster.admin()) {
-      await(() -> admin.listTopics().names().get().contains(topic));
+      Await.strictly(() -> admin.listTopics().names().get().contains(topic));
     }
     logs(0).deleteTopic(topic, logs(1).topicId(topic)).get();
-    await(() -> logs(1).partitions(topic).isEmpty());
+    Await.strictly(() -> logs(1).partitions(topic).isEmpty());
   }
 
   @Test
   void kafkaClientsCannotUseAPrivateTopic() throws Exception {
     for (int id = 0; id < 3; id++) {
       LogCluster logs = logs(id);
-      await(() -> logs.partitions(TOPIC).size() == 3);
+      Await.strictly(() -> logs.partitions(TOPIC).size() == 3);
     }
     var id =
         requireNonNull(cluster.broker(0).lifecycle().metadataCache().image().topic(TOPIC)).id();
@@ -247,7 +249,7 @@ class LogClusterTest {
             assertThrows(ExecutionException.class, denied::get).getCause());
       }
       // Disk usage stays accounted for.
-      await(
+      Await.strictly(
           () ->
               requireNonNull(admin.describeLogDirs(List.of(2)).allDescriptions().get().get(2))
                   .values()
@@ -295,7 +297,7 @@ class LogClusterTest {
     Channel peer = logs(0).connectPeer(1, channel -> channel.pipeline().addLast(collector)).get();
     String text = "not a Kafka frame".repeat(100_000);
     peer.writeAndFlush(Unpooled.copiedBuffer(text, UTF_8));
-    await(() -> received.size() == 6 + text.length());
+    Await.strictly(() -> received.size() == 6 + text.length());
     assertEquals("hello " + text, received.toString(UTF_8));
     peer.close().sync();
   }
@@ -305,7 +307,7 @@ class LogClusterTest {
   }
 
   private static int awaitLeading(RecordLog log) throws Exception {
-    await(() -> log.state() != null && requireNonNull(log.state()).leaderEpoch() >= 0);
+    Await.strictly(() -> log.state() != null && requireNonNull(log.state()).leaderEpoch() >= 0);
     return requireNonNull(log.state()).leaderEpoch();
   }
 

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -47,7 +48,7 @@ class ServerSideAssignmentTest {
                 "group.consumer.heartbeat.interval.ms",
                 "100"));
     try (Admin admin = cluster.admin()) {
-      ThreeBrokerTestCluster.await(() -> admin.describeCluster().nodes().get().size() == 3);
+      Await.strictly(() -> admin.describeCluster().nodes().get().size() == 3);
     }
     create("a", 0, 1, 1, 0);
     create("b", 0, 1, 1, 0);
@@ -65,9 +66,9 @@ class ServerSideAssignmentTest {
     create("catalog1", 0);
     try (KafkaConsumer<Integer, Integer> consumer = consumer("regex", "uniform", "")) {
       consumer.subscribe(new SubscriptionPattern("log\\d+"));
-      ThreeBrokerTestCluster.await(() -> assignmentText(consumer).equals("log1-0"));
+      Await.strictly(() -> assignmentText(consumer).equals("log1-0"));
       create("log22", 1);
-      ThreeBrokerTestCluster.await(() -> assignmentText(consumer).equals("log1-0 log22-0"));
+      Await.strictly(() -> assignmentText(consumer).equals("log1-0 log22-0"));
     }
   }
 
@@ -127,9 +128,9 @@ class ServerSideAssignmentTest {
   private static void joinOneAfterAnother(KafkaConsumer<?, ?> first, KafkaConsumer<?, ?> second)
       throws Exception {
     first.subscribe(List.of("a", "b"));
-    ThreeBrokerTestCluster.await(() -> pollAssignment(first).size() == 8);
+    Await.strictly(() -> pollAssignment(first).size() == 8);
     second.subscribe(List.of("a", "b"));
-    ThreeBrokerTestCluster.await(
+    Await.strictly(
         () ->
             List.of(pollAssignment(first).size(), pollAssignment(second).size())
                 .equals(List.of(4, 4)));

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -75,7 +76,7 @@ class StalledLogDirectoryTest {
           disk.hangWhen(
               inStalled.and(SimulatedFileOperation.of(SimulatedFileOperation.Kind.WRITE, ".log")));
           Future<RecordMetadata> pending = send(blocked, "stalled-leader");
-          ThreeBrokerTestCluster.await(
+          Await.strictly(
               () ->
                   !lines.containing("Log directory is stalled", "directory=" + stalled).isEmpty());
           disk.hangWhen(inStalled.and(SimulatedFileOperation.changes()));
@@ -86,14 +87,13 @@ class StalledLogDirectoryTest {
           assertEquals(0, offsetOf(send(producer, "healthy-leader")));
           assertEquals(0, offsetOf(send(producer, "healthy-follower")));
           Path checkpoint = healthy.resolve("replication-offset-checkpoint");
-          ThreeBrokerTestCluster.await(
-              () -> Files.readAllLines(checkpoint).contains("healthy-leader 0 1"));
+          Await.strictly(() -> Files.readAllLines(checkpoint).contains("healthy-leader 0 1"));
           assertRejected(cluster, "stalled-leader");
 
           // The StopReplica request for this topic cannot finish on the stalled disk. It must not
           // block the controller's later requests.
           deleter.deleteTopics(List.of("stalled-follower"));
-          ThreeBrokerTestCluster.await(
+          Await.strictly(
               () ->
                   !lines
                       .containing("broker=2 partition=stalled-follower-0", "KAFKA_STORAGE_ERROR")
@@ -107,7 +107,7 @@ class StalledLogDirectoryTest {
               .get();
           assertEquals(0, offsetOf(send(producer, "created")));
           Path segmentAfterRetention = healthy.resolve("created-0/00000000000000000001.log");
-          ThreeBrokerTestCluster.await(() -> Files.exists(segmentAfterRetention));
+          Await.strictly(() -> Files.exists(segmentAfterRetention));
 
           assertFalse(pending.isDone());
           disk.heal();
@@ -115,9 +115,9 @@ class StalledLogDirectoryTest {
         } finally {
           disk.heal();
         }
-        ThreeBrokerTestCluster.await(
+        Await.strictly(
             () -> !lines.containing("no longer stalled", "directory=" + stalled).isEmpty());
-        ThreeBrokerTestCluster.await(() -> Files.notExists(stalled.resolve("stalled-follower-0")));
+        Await.strictly(() -> Files.notExists(stalled.resolve("stalled-follower-0")));
         move(admin, "stalled-leader", healthy);
         assertEquals(2, offsetOf(send(producer, "stalled-leader")));
       }
@@ -171,10 +171,9 @@ class StalledLogDirectoryTest {
 
   private static void move(Admin admin, String topic, Path directory) throws Exception {
     TopicPartitionReplica replica = new TopicPartitionReplica(topic, 0, BROKER);
-    ThreeBrokerTestCluster.await(() -> currentDirectory(admin, replica) != null);
+    Await.strictly(() -> currentDirectory(admin, replica) != null);
     admin.alterReplicaLogDirs(Map.of(replica, directory.toString())).all().get();
-    ThreeBrokerTestCluster.await(
-        () -> directory.toString().equals(currentDirectory(admin, replica)));
+    Await.strictly(() -> directory.toString().equals(currentDirectory(admin, replica)));
   }
 
   private static @Nullable String currentDirectory(Admin admin, TopicPartitionReplica replica)

@@ -2,7 +2,6 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.LogSettings;
@@ -15,14 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
-import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,9 +73,9 @@ class ThreeBrokerFaultsTest {
       }
       sent = ThreeBrokerTestCluster.produce(producer, sent, kept);
       cluster.start(2);
-      await(admin, info -> info.isr().size() == 3);
+      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.isr().size() == 3);
       cluster.stop(1);
-      await(admin, info -> info.leader().id() == 2);
+      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.leader().id() == 2);
       ThreeBrokerTestCluster.produce(producer, sent, kept);
       cluster.assertTopicContains(kept);
     }
@@ -93,11 +89,11 @@ class ThreeBrokerFaultsTest {
       Map<Integer, List<Integer>> replicas =
           Map.of(0, List.of(0, 1, 2), 1, List.of(1, 2, 0), 2, List.of(2, 0, 1));
       admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
-      await(admin, info -> info.leader().id() == info.partition());
+      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.leader().id() == info.partition());
       cluster.stop(1);
-      await(admin, info -> info.leader().id() != 1);
+      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.leader().id() != 1);
       cluster.start(1);
-      await(admin, info -> info.leader().id() == info.partition());
+      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.leader().id() == info.partition());
     }
   }
 
@@ -148,8 +144,10 @@ class ThreeBrokerFaultsTest {
               .add(partition);
         }
         assertFalse(failed.isEmpty() || healthy.isEmpty());
-        await(admin, info -> failed.contains(info.partition()) == (info.leader().id() != 2));
-        await(admin, info -> failed.contains(info.partition()) == (info.isr().size() == 2));
+        ThreeBrokerTestCluster.awaitPartitions(
+            admin, info -> failed.contains(info.partition()) == (info.leader().id() != 2));
+        ThreeBrokerTestCluster.awaitPartitions(
+            admin, info -> failed.contains(info.partition()) == (info.isr().size() == 2));
         cluster.stop(2);
         disk.heal();
         sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
@@ -158,19 +156,6 @@ class ThreeBrokerFaultsTest {
         ThreeBrokerTestCluster.produce(producer, sent, acked);
       }
       cluster.assertTopicContains(acked);
-    }
-  }
-
-  private static void await(Admin admin, Predicate<TopicPartitionInfo> condition) throws Exception {
-    long startNanos = System.nanoTime();
-    while (true) {
-      TopicDescription topic = admin.describeTopics(List.of("t")).allTopicNames().get().get("t");
-      if (topic != null && topic.partitions().stream().allMatch(condition)) {
-        return;
-      }
-      assertTrue(
-          System.nanoTime() - startNanos < ThreeBrokerTestCluster.TIMEOUT_NANOS,
-          () -> "partitions did not reach the expected state: " + topic);
     }
   }
 

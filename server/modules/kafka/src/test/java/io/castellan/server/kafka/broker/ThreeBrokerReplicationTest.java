@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.metrics.PrometheusAddress;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
@@ -156,11 +157,11 @@ class ThreeBrokerReplicationTest {
       } // Close the producer first, or it would auto-create the topic again.
       cluster.stop(2);
       admin.deleteTopics(List.of("t")).all().get();
-      ThreeBrokerTestCluster.await(() -> admin.listTopics().names().get().isEmpty());
+      Await.strictly(() -> admin.listTopics().names().get().isEmpty());
       cluster.start(2);
       // Retry the creation until the old topic's last replica is deleted. The new topic must not
       // contain any of the old topic's records.
-      ThreeBrokerTestCluster.await(
+      Await.strictly(
           () -> {
             try {
               admin.createTopics(List.of(topic)).all().get();
@@ -282,7 +283,7 @@ class ThreeBrokerReplicationTest {
     assertEquals(0, cluster.metricSum("kafka_cluster_partition_atminisr"));
 
     cluster.stop(2);
-    ThreeBrokerTestCluster.await(() -> cluster.metricSum("kafka_cluster_partition_atminisr") == 1);
+    Await.strictly(() -> cluster.metricSum("kafka_cluster_partition_atminisr") == 1);
     assertEquals(1, cluster.metricSum("kafka_server_replicamanager_underreplicatedpartitions"));
   }
 }

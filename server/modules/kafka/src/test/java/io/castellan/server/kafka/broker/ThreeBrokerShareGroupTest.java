@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -134,7 +135,7 @@ class ThreeBrokerShareGroupTest {
 
   /** Consumes until the group's lag is zero. */
   private void readAll(KafkaShareConsumer<Integer, Integer> member) throws Exception {
-    ThreeBrokerTestCluster.await(
+    Await.strictly(
         () -> {
           readSome(member);
           return listOffsets(state -> state.lag().orElse(-1L)).equals(forAllPartitions(0));
@@ -162,7 +163,7 @@ class ThreeBrokerShareGroupTest {
   }
 
   private void awaitNoMembers() throws Exception {
-    ThreeBrokerTestCluster.await(
+    Await.strictly(
         () ->
             admin.describeShareGroups(List.of(GROUP)).all().get().values().stream()
                 .allMatch(group -> group.members().isEmpty()));

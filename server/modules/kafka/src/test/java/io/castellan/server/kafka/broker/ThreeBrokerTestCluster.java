@@ -10,6 +10,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,23 +23,23 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
 import org.apache.kafka.common.serialization.IntegerSerializer;
@@ -170,18 +171,18 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
   }
 
   /** Waits until the ISR size of every partition matches the predicate. */
-  static void awaitIsrSize(Admin admin, IntPredicate size) throws Exception {
-    long startNanos = System.nanoTime();
-    while (true) {
-      TopicDescription topic = admin.describeTopics(List.of("t")).allTopicNames().get().get("t");
-      if (topic != null
-          && topic.partitions().stream().allMatch(partition -> size.test(partition.isr().size()))) {
-        return;
-      }
-      assertTrue(
-          System.nanoTime() - startNanos < TIMEOUT_NANOS,
-          () -> "ISR did not reach the expected size: " + topic);
-    }
+  static void awaitIsrSize(Admin admin, IntPredicate size) {
+    awaitPartitions(admin, partition -> size.test(partition.isr().size()));
+  }
+
+  /** Waits until every partition matches the predicate. */
+  static void awaitPartitions(Admin admin, Predicate<TopicPartitionInfo> expected) {
+    Await.strictly(
+        "the state of the partitions",
+        () ->
+            admin.describeTopics(List.of("t")).allTopicNames().get().values().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .allMatch(expected));
   }
 
   /**
@@ -192,13 +193,13 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
     for (int leader : leaders) {
       replicas.put(replicas.size(), List.of(leader, (leader + 1) % 3, (leader + 2) % 3));
     }
-    await(() -> admin.describeCluster().nodes().get().size() == 3);
+    Await.strictly(() -> admin.describeCluster().nodes().get().size() == 3);
     admin.createTopics(List.of(new NewTopic(topic, replicas))).all().get();
   }
 
   /** Waits until every partition of the topics has all three brokers in its ISR. */
   static void awaitFullIsr(Admin admin, String... topics) throws Exception {
-    await(
+    Await.strictly(
         () -> {
           try {
             return admin.describeTopics(List.of(topics)).allTopicNames().get().values().stream()
@@ -211,15 +212,6 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
             throw e;
           }
         });
-  }
-
-  /** Waits until the condition holds. */
-  static void await(Callable<Boolean> condition) throws Exception {
-    long startNanos = System.nanoTime();
-    while (!condition.call()) {
-      assertTrue(
-          System.nanoTime() - startNanos < TIMEOUT_NANOS, "timed out waiting for the condition");
-    }
   }
 
   /** Asserts that the topic contains exactly these values, each once and in order. */

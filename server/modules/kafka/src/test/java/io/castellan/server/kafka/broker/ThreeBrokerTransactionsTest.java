@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +69,7 @@ class ThreeBrokerTransactionsTest {
           assertEquals(Map.of(INPUT_PARTITION, kept), consumer.committed(Set.of(INPUT_PARTITION)));
         }
       }
-      ThreeBrokerTestCluster.await(() -> cluster.readCommitted().containsAll(committed));
+      Await.strictly(() -> cluster.readCommitted().containsAll(committed));
       cluster.assertTopicContains(committed);
       int epoch = admin.describeTransactions(List.of("x")).description("x").get().producerEpoch();
       assertTrue(
@@ -82,7 +83,7 @@ class ThreeBrokerTransactionsTest {
     admin.updateFeatures(Map.of(FEATURE, version2), new UpdateFeaturesOptions()).all().get();
     for (int id = 0; id < 3; id++) {
       DescribeFeaturesOptions options = new DescribeFeaturesOptions().nodeId(id);
-      ThreeBrokerTestCluster.await(
+      Await.strictly(
           () ->
               admin
                   .describeFeatures(options)

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.record.DecompressionCost;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
+import io.castellan.testing.Await;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -69,15 +70,15 @@ class LaneTaskBatcherTest {
     LaneTaskBatcher batcher = new LaneTaskBatcher();
     AtomicReference<Thread> ranOn = new AtomicReference<>();
     try (Lane lane = lane("lent")) {
-      long deadlineNanos = System.nanoTime() + 30_000_000_000L;
-      while (ranOn.get() != Thread.currentThread()) {
-        // Retry until a task runs on this thread, which is possible only once the lane's own thread
-        // is idle.
-        assertTrue(System.nanoTime() < deadlineNanos, "no task ran on the calling thread");
-        batcher.begin();
-        batcher.execute(lane, () -> ranOn.set(Thread.currentThread()), true);
-        batcher.end();
-      }
+      // This is possible only once the lane's own thread is idle.
+      Await.strictly(
+          "a task to run on the calling thread",
+          () -> {
+            batcher.begin();
+            batcher.execute(lane, () -> ranOn.set(Thread.currentThread()), true);
+            batcher.end();
+            return ranOn.get() == Thread.currentThread();
+          });
       for (int round = 0; round < 100; round++) {
         CompletableFuture<Thread> slow = new CompletableFuture<>();
         batcher.begin();

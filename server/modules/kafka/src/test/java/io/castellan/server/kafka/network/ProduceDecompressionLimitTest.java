@@ -13,6 +13,7 @@ import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.ReplicaManagerFixture;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ class ProduceDecompressionLimitTest {
   /** Retries, because an append runs inline only while the lane's own thread is idle. */
   private static void awaitInlineAppend(
       PartitionHandle partition, Compression codec, int earlierBytes) {
-    ReplicaManagerFixture.await(() -> appendsInline(partition, codec, earlierBytes));
+    Await.strictly(() -> appendsInline(partition, codec, earlierBytes));
   }
 
   /** Appends a small batch in a socket read that already had this many compressed bytes. */

@@ -11,6 +11,7 @@ import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +62,7 @@ class ExternallyDeletedLogFilesTest {
       // the log.
       for (long offset = 0; offset < 9; offset++) {
         long fetchOffset = offset;
-        ReplicaManagerFixture.await(() -> isReadable(broker, fetchOffset));
+        Await.strictly(() -> isReadable(broker, fetchOffset));
       }
       assertEquals(expectedValues, String.join("", broker.values(PARTITION)));
       assertEquals(List.of(), broker.offline);
@@ -110,7 +111,7 @@ class ExternallyDeletedLogFilesTest {
       broker.becomeLeader(PARTITION, 2, BOTH_REPLICAS, BOTH_REPLICAS);
       delete(root.resolve("one-0/00000000000000000002.log"));
       broker.find(PARTITION).onReadFailure();
-      ReplicaManagerFixture.await(() -> reports.get() > 0);
+      Await.strictly(() -> reports.get() > 0);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(PARTITION, "refused").error());
       assertEquals(
           ErrorCode.KAFKA_STORAGE_ERROR,
@@ -179,7 +180,7 @@ class ExternallyDeletedLogFilesTest {
         delete(file);
       }
       broker.writeHighWatermarks();
-      ReplicaManagerFixture.await(() -> files.stream().allMatch(Files::exists));
+      Await.strictly(() -> files.stream().allMatch(Files::exists));
       assertEquals(SELF, broker.directories.brokerId());
     }
   }
@@ -194,7 +195,7 @@ class ExternallyDeletedLogFilesTest {
       Files.move(volume, root.resolve("unmounted"));
       Files.createDirectory(volume);
       broker.find(PARTITION).onReadFailure();
-      ReplicaManagerFixture.await(() -> broker.offline.equals(List.of(volume)));
+      Await.strictly(() -> broker.offline.equals(List.of(volume)));
       assertFalse(Files.exists(volume.resolve("one-0")));
     }
   }

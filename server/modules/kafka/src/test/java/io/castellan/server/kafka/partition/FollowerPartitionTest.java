@@ -26,6 +26,7 @@ import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -161,7 +162,7 @@ class FollowerPartitionTest {
           NextReplicaFetcherStep.Stop.class,
           runStep(callback -> follower.onMovedToTieredStorage(0, callback)));
 
-      ReplicaManagerFixture.await(() -> broker.leaderAndIsrRequests.get() > 0);
+      Await.strictly(() -> broker.leaderAndIsrRequests.get() > 0);
       ReplicaManagerFixture.await(broker.replicaManager.stopReplica(ORDERS, 1, false));
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, applyLeaderAndIsr(broker, SELF, 2));
     }
@@ -336,7 +337,7 @@ class FollowerPartitionTest {
       disk.heal();
       // Retry until the follower notices that the disk has space again. It checks free space twice:
       // before it fetches and when the records arrive.
-      ReplicaManagerFixture.await(
+      Await.strictly(
           () ->
               runStep(follower::resume) instanceof NextReplicaFetcherStep.SendRequest
                   && send(follower, 1, 1) instanceof NextReplicaFetcherStep.SendRequest);
@@ -367,8 +368,7 @@ class FollowerPartitionTest {
           NextReplicaFetcherStep.BackOff.class,
           runStep(callback -> follower.onDiverging(earlier, callback)));
       disk.heal();
-      ReplicaManagerFixture.await(
-          () -> runStep(follower::resume) instanceof NextReplicaFetcherStep.SendRequest);
+      Await.strictly(() -> runStep(follower::resume) instanceof NextReplicaFetcherStep.SendRequest);
       assertEquals("0\n1\norders 0 0\n", recoveryPoints());
       replicate(follower, 5, 10, 2);
     }

@@ -14,6 +14,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogConfigFixtures;
 import io.castellan.server.kafka.replication.core.IsrChange;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -87,7 +88,7 @@ class LeaderPartitionTest {
     broker.append(ORDERS, "one");
     assertEquals(0, broker.find(ORDERS).view().highWatermark());
     broker.find(ORDERS).updateConfig(LogConfigFixtures.with(Map.of("min.insync.replicas", "1")));
-    ReplicaManagerFixture.await(() -> broker.find(ORDERS).view().highWatermark() == 1);
+    Await.strictly(() -> broker.find(ORDERS).view().highWatermark() == 1);
   }
 
   @Test
@@ -102,7 +103,7 @@ class LeaderPartitionTest {
   void laggingFollowerLeavesIsrAndRejoinsWhenCaughtUp() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     CompletableFuture<LogAppendResult> waiting = broker.send(ORDERS, ACKS_ALL, "one");
-    ReplicaManagerFixture.await(
+    Await.strictly(
         () -> {
           broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
           return !submitted.isEmpty();
@@ -124,7 +125,7 @@ class LeaderPartitionTest {
     retry
         .callback()
         .accept(new AlterPartitionResult.Committed(SELF, 1, List.of(SELF, 8), false, 2));
-    ReplicaManagerFixture.await(() -> broker.find(ORDERS).role().isr().size() == 2);
+    Await.strictly(() -> broker.find(ORDERS).role().isr().size() == 2);
   }
 
   /**
@@ -136,20 +137,20 @@ class LeaderPartitionTest {
   void followerWaitingForDataIsWokenWhenItIsRemovedFromIsr() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
-    ReplicaManagerFixture.await(
+    Await.strictly(
         () -> {
           broker.onLaneOf(ORDERS, () -> broker.hosted(ORDERS).maybeShrinkIsr());
           return !submitted.isEmpty();
         });
     SubmittedChange shrink = nextSubmitted();
     fetch(8, 1);
-    ReplicaManagerFixture.await(() -> broker.find(ORDERS).view().highWatermark() == 1);
+    Await.strictly(() -> broker.find(ORDERS).view().highWatermark() == 1);
     AtomicInteger woken = new AtomicInteger();
     park(8, woken);
     assertEquals(0, woken.get());
 
     shrink.callback().accept(new AlterPartitionResult.Committed(SELF, 1, List.of(SELF), false, 1));
-    ReplicaManagerFixture.await(() -> woken.get() == 1);
+    Await.strictly(() -> woken.get() == 1);
     // A follower outside the ISR must keep fetching in order to rejoin, so the leader wakes its
     // delayed fetch immediately.
     park(8, woken);
@@ -165,16 +166,16 @@ class LeaderPartitionTest {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
     fetch(8, 1);
-    ReplicaManagerFixture.await(() -> broker.find(ORDERS).view().highWatermark() == 1);
+    Await.strictly(() -> broker.find(ORDERS).view().highWatermark() == 1);
     AtomicInteger woken = new AtomicInteger();
     AtomicInteger wokenForRecords = new AtomicInteger();
     park(8, woken, wokenForRecords);
     broker.find(ORDERS).deleteRecords(1, 0, (error, start) -> {});
-    ReplicaManagerFixture.await(() -> woken.get() == 1);
+    Await.strictly(() -> woken.get() == 1);
     assertEquals(0, wokenForRecords.get());
 
     broker.append(ORDERS, "two");
-    ReplicaManagerFixture.await(() -> wokenForRecords.get() == 1);
+    Await.strictly(() -> wokenForRecords.get() == 1);
     assertEquals(2, woken.get());
   }
 
@@ -326,7 +327,7 @@ class LeaderPartitionTest {
     PartitionHandle partition = broker.find(ORDERS);
     assertFalse(partition.isReadableOnAllIsr(0));
     fetch(8, 2);
-    ReplicaManagerFixture.await(() -> partition.isReadableOnAllIsr(2));
+    Await.strictly(() -> partition.isReadableOnAllIsr(2));
     assertTrue(partition.isReadableOnAllIsr(0));
     assertFalse(partition.isReadableOnAllIsr(3));
     broker.onLaneOf(

@@ -14,6 +14,7 @@ import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
+import io.castellan.testing.Await;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.nio.file.Path;
 import java.util.List;
@@ -64,7 +65,7 @@ class LogCleanerShutdownTest {
                   50,
                   new LogCleanerBuffers.Limits(1 << 20, 0.9, BUFFER_BYTES),
                   Double.MAX_VALUE));
-          ReplicaManagerFixture.await(() -> disk.count(cleanedFsync) > 0);
+          Await.strictly(() -> disk.count(cleanedFsync) > 0);
           assertTrue(usedDirectBytes() > limit, "the compaction has allocated its buffers");
           partition.lane().executeOnLaneThread(storageLaneResumes::join);
           disk.heal();
@@ -113,7 +114,7 @@ class LogCleanerShutdownTest {
                 throw new IllegalStateException("simulated bug in the cleaner");
               });
 
-      ReplicaManagerFixture.await(() -> GaugeReader.read(metrics, deadThreads) == 1);
+      Await.strictly(() -> GaugeReader.read(metrics, deadThreads) == 1);
     }
   }
 

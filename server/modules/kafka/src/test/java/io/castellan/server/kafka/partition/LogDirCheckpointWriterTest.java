@@ -8,6 +8,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,8 +97,7 @@ class LogDirCheckpointWriterTest {
       assertTrue(checkpointContains(root, "log-start-offset-checkpoint", "one"));
       disk.heal();
       broker.becomeLeader(PARTITION, 2);
-      ReplicaManagerFixture.await(
-          () -> !checkpointContains(root, "log-start-offset-checkpoint", "one"));
+      Await.strictly(() -> !checkpointContains(root, "log-start-offset-checkpoint", "one"));
     }
   }
 
@@ -121,9 +121,9 @@ class LogDirCheckpointWriterTest {
       // crash, that log's start offset would delete the new log's first records.
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 1));
       disk.heal();
-      ReplicaManagerFixture.await(() -> broker.replicaManager.registry().find(PARTITION) != null);
+      Await.strictly(() -> broker.replicaManager.registry().find(PARTITION) != null);
       assertEquals("0\n0\n", read(root, "log-start-offset-checkpoint"));
-      ReplicaManagerFixture.await(() -> broker.append(PARTITION, "new").error() == ErrorCode.NONE);
+      Await.strictly(() -> broker.append(PARTITION, "new").error() == ErrorCode.NONE);
       assertEquals(List.of("new"), broker.values(PARTITION));
       assertEquals(List.of(), broker.offline);
     }
@@ -162,10 +162,8 @@ class LogDirCheckpointWriterTest {
       broker.becomeLeader(PARTITION, 2);
       assertEquals(ErrorCode.NONE, broker.mover.move(PARTITION, b.toString()));
       broker.awaitMoved(PARTITION, b);
-      ReplicaManagerFixture.await(
-          () -> checkpointContains(b, "recovery-point-offset-checkpoint", "one 0 5"));
-      ReplicaManagerFixture.await(
-          () -> !checkpointContains(a, "log-start-offset-checkpoint", "one"));
+      Await.strictly(() -> checkpointContains(b, "recovery-point-offset-checkpoint", "one 0 5"));
+      Await.strictly(() -> !checkpointContains(a, "log-start-offset-checkpoint", "one"));
     }
   }
 

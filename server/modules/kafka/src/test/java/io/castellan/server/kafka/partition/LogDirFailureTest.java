@@ -23,6 +23,7 @@ import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import io.castellan.server.storage.StorageException;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,8 +63,7 @@ class LogDirFailureTest {
           SimulatedFileOperation.below(failing).and(SimulatedFileOperation.changes()),
           FaultyDisk.INPUT_OUTPUT_ERROR);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.append(PARTITION, "lost").error());
-      ReplicaManagerFixture.await(
-          () -> broker.find(PARTITION).role().error() == ErrorCode.KAFKA_STORAGE_ERROR);
+      Await.strictly(() -> broker.find(PARTITION).role().error() == ErrorCode.KAFKA_STORAGE_ERROR);
       assertEquals(List.of(failing), broker.offline);
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 2));
       broker.assertAppends(OTHER, "3");
@@ -99,8 +99,7 @@ class LogDirFailureTest {
       long writes = disk.count(SimulatedFileOperation.of(Kind.WRITE, ".log"));
       assertTrue(writes < 10, "rejected appends must not reach the disk, writes: " + writes);
       disk.heal();
-      ReplicaManagerFixture.await(
-          () -> broker.append(PARTITION, "again").error() == ErrorCode.NONE);
+      Await.strictly(() -> broker.append(PARTITION, "again").error() == ErrorCode.NONE);
       accepted.add("again");
       broker.assertAppends(PARTITION, "last");
       accepted.add("last");
@@ -126,7 +125,7 @@ class LogDirFailureTest {
       assertTrue(broker.offline.isEmpty());
       assertEquals(List.of("first"), broker.values(PARTITION));
       disk.heal();
-      ReplicaManagerFixture.await(() -> broker.append(OTHER, "taken").error() == ErrorCode.NONE);
+      Await.strictly(() -> broker.append(OTHER, "taken").error() == ErrorCode.NONE);
       assertEquals(List.of("taken"), broker.values(OTHER));
     }
   }
@@ -169,10 +168,9 @@ class LogDirFailureTest {
       assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, broker.becomeLeader(PARTITION, 1));
       disk.heal();
       // The controller considers the replica offline and must be notified that it is back.
-      ReplicaManagerFixture.await(() -> reports.get() == 1);
-      ReplicaManagerFixture.await(() -> broker.replicaManager.registry().find(PARTITION) != null);
-      ReplicaManagerFixture.await(
-          () -> broker.append(PARTITION, "first").error() == ErrorCode.NONE);
+      Await.strictly(() -> reports.get() == 1);
+      Await.strictly(() -> broker.replicaManager.registry().find(PARTITION) != null);
+      Await.strictly(() -> broker.append(PARTITION, "first").error() == ErrorCode.NONE);
       assertEquals(List.of("first"), broker.values(PARTITION));
     }
   }
@@ -199,9 +197,9 @@ class LogDirFailureTest {
       assertEquals(1, broker.directories.online().size());
       broker.becomeLeader(PARTITION, 2);
       disk.heal();
-      ReplicaManagerFixture.await(() -> broker.replicaManager.registry().find(PARTITION) != null);
+      Await.strictly(() -> broker.replicaManager.registry().find(PARTITION) != null);
       assertEquals(accepted, broker.values(PARTITION));
-      ReplicaManagerFixture.await(() -> broker.append(PARTITION, "more").error() == ErrorCode.NONE);
+      Await.strictly(() -> broker.append(PARTITION, "more").error() == ErrorCode.NONE);
     }
     assertTrue(Files.exists(a.resolve(".kafka_cleanshutdown")));
   }
@@ -312,7 +310,7 @@ class LogDirFailureTest {
             new LogCleaner.Config(
                 1, 50, new LogCleanerBuffers.Limits(1 << 20, 0.9, 1 << 16), Double.MAX_VALUE));
         PartitionHandle compacted = healthy;
-        ReplicaManagerFixture.await(() -> compacted.view().sizeInBytes() < log.sizeInBytes());
+        Await.strictly(() -> compacted.view().sizeInBytes() < log.sizeInBytes());
       }
       disk.heal();
     }
@@ -349,7 +347,7 @@ class LogDirFailureTest {
               lane,
               flushLanes)
           .start();
-      ReplicaManagerFixture.await(() -> disk.count(segmentFsync) > 0);
+      Await.strictly(() -> disk.count(segmentFsync) > 0);
       assertEquals(
           ErrorCode.NONE,
           ReplicaManagerFixture.await(broker.replicaManager.stopReplica(OTHER, -2, true)));
@@ -430,7 +428,7 @@ class LogDirFailureTest {
         cleaner.update(
             new LogCleaner.Config(
                 1, 50, new LogCleanerBuffers.Limits(1 << 20, 0.9, 1 << 16), Double.MAX_VALUE));
-        ReplicaManagerFixture.await(() -> disk.count(fsync) > 0);
+        Await.strictly(() -> disk.count(fsync) > 0);
         // While a compaction is blocked, the cleaner must trigger checkpoint writes to the same
         // disk. Those writes let the broker detect a stalled disk.
         LogDirectory directory =
@@ -438,7 +436,7 @@ class LogDirFailureTest {
         refreshCheckpoints(broker, directory);
         disk.clearOperations();
         cleaner.probeDisksEvery(10);
-        ReplicaManagerFixture.await(
+        Await.strictly(
             () -> {
               refreshCheckpoints(broker, directory);
               return disk.count(
@@ -447,11 +445,11 @@ class LogDirFailureTest {
             });
         healthy.updateConfig(compact);
         maintenance.execute(() -> cleaner.onStalledLanesChanged(1));
-        ReplicaManagerFixture.await(() -> healthy.view().sizeInBytes() < bytes);
+        Await.strictly(() -> healthy.view().sizeInBytes() < bytes);
       } finally {
         disk.heal();
       }
-      ReplicaManagerFixture.await(() -> stalled.view().sizeInBytes() < bytes);
+      Await.strictly(() -> stalled.view().sizeInBytes() < bytes);
     }
   }
 
@@ -490,7 +488,7 @@ class LogDirFailureTest {
         cleaner.update(
             new LogCleaner.Config(
                 2, 50, new LogCleanerBuffers.Limits(1 << 20, 0.9, 1 << 16), Double.MAX_VALUE));
-        ReplicaManagerFixture.await(() -> healthy.view().cleanerOffset() > 0);
+        Await.strictly(() -> healthy.view().cleanerOffset() > 0);
         long cleanedUntil = healthy.view().cleanerOffset();
         maintenance.execute(() -> cleaner.onStalledLanesChanged(1));
 
@@ -498,11 +496,11 @@ class LogDirFailureTest {
         healthy.updateConfig(LogConfigFixtures.with(delete));
         appendSegments(broker, healthy.topicPartition());
         healthy.updateConfig(compact);
-        ReplicaManagerFixture.await(() -> healthy.view().cleanerOffset() > cleanedUntil);
+        Await.strictly(() -> healthy.view().cleanerOffset() > cleanedUntil);
       } finally {
         disk.heal();
       }
-      ReplicaManagerFixture.await(() -> stalled.view().cleanerOffset() > 0);
+      Await.strictly(() -> stalled.view().cleanerOffset() > 0);
     }
   }
 
@@ -526,7 +524,7 @@ class LogDirFailureTest {
           Objects.requireNonNull(broker.directories.online(dirs.get(1 - dirs.indexOf(source))));
       Runnable failAfterSwap =
           () -> {
-            ReplicaManagerFixture.await(() -> partition.logDirectory().equals(target.path()));
+            Await.strictly(() -> partition.logDirectory().equals(target.path()));
             broker.logManager.onDiskFailure(
                 target, StorageException.failed("write", target.path(), new IOException("EIO")));
           };

@@ -13,6 +13,7 @@ import io.castellan.server.lane.ManualClock;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -117,7 +118,7 @@ class LogDirStallDetectorTest {
     Predicate<SimulatedFileOperation> write = SimulatedFileOperation.of(Kind.WRITE, ".log");
     disk.hangWhen(write.or(CHECKPOINT_WRITE));
     var unused = broker.send(PARTITION, "value");
-    ReplicaManagerFixture.await(() -> disk.count(write) > 0);
+    Await.strictly(() -> disk.count(write) > 0);
     CompletableFuture<ErrorCode> result = becomeLeader(applier);
     check();
     check();
@@ -142,7 +143,7 @@ class LogDirStallDetectorTest {
     disk.hangWhen(CHECKPOINT_WRITE);
     disk.clearOperations();
     broker.logManager.refreshCheckpoints(owner.directory());
-    ReplicaManagerFixture.await(() -> disk.count(CHECKPOINT_WRITE) > 0);
+    Await.strictly(() -> disk.count(CHECKPOINT_WRITE) > 0);
     for (int i = 0; i <= CHECKS_PER_TIMEOUT; i++) {
       check();
     }

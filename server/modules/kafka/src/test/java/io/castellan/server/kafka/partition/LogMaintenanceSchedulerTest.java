@@ -3,6 +3,7 @@ package io.castellan.server.kafka.partition;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -36,10 +37,10 @@ class LogMaintenanceSchedulerTest {
       AtomicBoolean open = new AtomicBoolean(true);
       new DelayedFetchTrigger(1, watches, () -> {}, open::get).start();
       new DelayedFetchTrigger(1, watches, () -> woken.complete(null)).start();
-      ReplicaManagerFixture.await(() -> queuedFetches(broker) == 2);
+      Await.strictly(() -> queuedFetches(broker) == 2);
 
       open.set(false);
-      ReplicaManagerFixture.await(() -> queuedFetches(broker) == 1);
+      Await.strictly(() -> queuedFetches(broker) == 1);
       broker.assertAppends(IDLE, "wakes the remaining fetch");
       ReplicaManagerFixture.await(woken);
     }

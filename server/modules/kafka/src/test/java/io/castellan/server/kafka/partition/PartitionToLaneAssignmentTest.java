@@ -12,6 +12,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.storage.StorageException;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,7 +100,7 @@ class PartitionToLaneAssignmentTest {
       try {
         disk.hangWhen(copy);
         broker.mover.move(MOVED, target.toString());
-        ReplicaManagerFixture.await(() -> disk.count(copy) > 0);
+        Await.strictly(() -> disk.count(copy) > 0);
         // Simulate an I/O error in another partition that takes the destination directory offline,
         // although the writes of this move still succeed.
         broker.logManager.onDiskFailure(
@@ -109,11 +110,11 @@ class PartitionToLaneAssignmentTest {
       } finally {
         disk.heal();
       }
-      ReplicaManagerFixture.await(() -> broker.mover.moves().isEmpty());
+      Await.strictly(() -> broker.mover.moves().isEmpty());
       assertEquals(source, broker.find(MOVED).logDirectory());
       broker.assertAppends(MOVED, "after");
       assertEquals(List.of("before", "after"), broker.values(MOVED));
-      ReplicaManagerFixture.await(() -> !broker.find(MOVED).partition().isMoving());
+      Await.strictly(() -> !broker.find(MOVED).partition().isMoving());
     }
   }
 
@@ -142,7 +143,7 @@ class PartitionToLaneAssignmentTest {
       try {
         disk.hangWhen(promotion);
         broker.mover.move(MOVED, target.toString());
-        ReplicaManagerFixture.await(() -> disk.count(promotion) > 0);
+        Await.strictly(() -> disk.count(promotion) > 0);
         during = broker.send(MOVED, "during");
         neighbors.forEach(partition -> broker.assertAppends(partition, "value"));
         CompletableFuture<Void> written = new CompletableFuture<>();

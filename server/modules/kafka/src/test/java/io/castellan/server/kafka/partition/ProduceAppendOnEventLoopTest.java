@@ -8,6 +8,7 @@ import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
@@ -55,8 +56,7 @@ class ProduceAppendOnEventLoopTest {
   void uncompressedOrQuicklyDecompressedAppendRunsOnCallingThread(Compression codec) {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
       assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 1));
-      ReplicaManagerFixture.await(
-          () -> runsOnCallingThread(broker.find(ORDERS), batch(codec, 300_000)));
+      Await.strictly(() -> runsOnCallingThread(broker.find(ORDERS), batch(codec, 300_000)));
     }
   }
 

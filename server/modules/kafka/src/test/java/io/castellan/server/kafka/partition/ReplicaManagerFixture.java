@@ -3,7 +3,6 @@ package io.castellan.server.kafka.partition;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
@@ -18,6 +17,7 @@ import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -32,8 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /**
  * A test fixture with a replica manager, its log manager, log directories, storage lanes and log
@@ -208,15 +206,7 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   }
 
   public void awaitMoved(TopicPartition partition, Path to) {
-    await(() -> find(partition).logDirectory().equals(to) && mover.moves().isEmpty());
-  }
-
-  public static void await(BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-    while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() < deadline, "condition was not met within 20 s");
-      LockSupport.parkNanos(1_000_000);
-    }
+    Await.strictly(() -> find(partition).logDirectory().equals(to) && mover.moves().isEmpty());
   }
 
   public static <T> T await(CompletionStage<T> stage) {

@@ -28,6 +28,7 @@ import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +43,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -86,7 +86,8 @@ class KafkaRaftClientTest {
     start(1, 3);
     start(2, BROKER);
     write("a");
-    await("every voter may vote", () -> addresses.keySet().stream().noneMatch(this::isRejoining));
+    awaitUnlessFailed(
+        "every voter may vote", () -> addresses.keySet().stream().noneMatch(this::isRejoining));
     assertEquals(addresses.get(leader().id), replica(BROKER).client.leaderAddress());
     assertEquals(RaftClient.NOT_LEADER, replica(BROKER).append("refused"));
 
@@ -96,7 +97,8 @@ class KafkaRaftClientTest {
     for (int i = 0; i < 4; i++) {
       write(Integer.toString(i).repeat(600_000));
     }
-    await("the log is trimmed", () -> running.keySet().stream().noneMatch(this::hasFirstSegment));
+    awaitUnlessFailed(
+        "the log is trimmed", () -> running.keySet().stream().noneMatch(this::hasFirstSegment));
     start(first);
     write("b");
     assertTrue(replica(first).snapshotLoaded);
@@ -111,7 +113,7 @@ class KafkaRaftClientTest {
     dynamic = true;
     formatStandalone();
     start(1, 2, 3);
-    await("all are voters", () -> replica(1).client.voters().size() == 3);
+    awaitUnlessFailed("all are voters", () -> replica(1).client.voters().size() == 3);
     write("a");
     DescribeQuorum.Response quorum = describe(leader().id);
     assertEquals(
@@ -214,11 +216,11 @@ class KafkaRaftClientTest {
     start(1);
     write("a".repeat(200_000));
     Path snapshot = SnapshotFile.path(directory(1), new OffsetAndEpoch(2, 1));
-    await("the leader's snapshot", () -> Files.exists(snapshot));
+    awaitUnlessFailed("the leader's snapshot", () -> Files.exists(snapshot));
     Files.copy(
         snapshot, Files.createDirectories(directory(BROKER)).resolve(snapshot.getFileName()));
     start(BROKER);
-    await("the broker has caught up", () -> replica(BROKER).caughtUp);
+    awaitUnlessFailed("the broker has caught up", () -> replica(BROKER).caughtUp);
     assertEquals(written, replica(BROKER).values);
   }
 
@@ -232,7 +234,7 @@ class KafkaRaftClientTest {
     write("a");
     disk.setFreeSpace(20);
     replica(1).append("lost");
-    await("it has failed to stand again", () -> replica(1).leader.epoch() > 1);
+    awaitUnlessFailed("it has failed to stand again", () -> replica(1).leader.epoch() > 1);
     assertFalse(replica(1).leads());
     disk.heal();
     write("b");
@@ -349,13 +351,13 @@ class KafkaRaftClientTest {
     TestReplica leader = leader();
     assertTrue(leader.append(value) >= 0);
     written.add(value);
-    await(
+    awaitUnlessFailed(
         "all have the value",
         () -> running.values().stream().allMatch(r -> r.values.equals(written)));
   }
 
   private TestReplica leader() {
-    await(
+    awaitUnlessFailed(
         "all follow one leader",
         () ->
             running.values().stream().anyMatch(TestReplica::leads)
@@ -407,15 +409,18 @@ class KafkaRaftClientTest {
     return replica(id).failure.orTimeout(60, TimeUnit.SECONDS).join();
   }
 
-  private void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.getAsBoolean()) {
-      running
-          .values()
-          .forEach(r -> assertFalse(r.failure.isDone(), () -> r.id + ": " + r.failure.join()));
-      assertTrue(System.nanoTime() < deadline, what);
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(2));
-    }
+  private void awaitUnlessFailed(String what, BooleanSupplier condition) {
+    Await.strictly(
+        what,
+        () -> {
+          if (condition.getAsBoolean()) {
+            return true;
+          }
+          running
+              .values()
+              .forEach(r -> assertFalse(r.failure.isDone(), () -> r.id + ": " + r.failure.join()));
+          return false;
+        });
   }
 
   private boolean isRejoining(int id) {

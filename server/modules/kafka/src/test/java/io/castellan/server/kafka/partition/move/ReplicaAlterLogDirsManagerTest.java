@@ -18,6 +18,7 @@ import io.castellan.server.kafka.partition.Partition;
 import io.castellan.server.kafka.partition.ReplicaManagerFixture;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,7 +127,7 @@ class ReplicaAlterLogDirsManagerTest {
       broker.moveBytesPerSecond.set(1);
       assertEquals(ErrorCode.NONE, broker.mover.move(PARTITION, to.toString()));
       LogDirMove move = broker.mover.moves().iterator().next();
-      ReplicaManagerFixture.await(() -> copied(move) > 0);
+      Await.strictly(() -> copied(move) > 0);
       broker.awaitMover(20);
       assertTrue(copied(move) < 2_000_000, () -> "bytes copied: " + copied(move));
       assertEquals(1, broker.mover.moves().size());
@@ -353,7 +354,7 @@ class ReplicaAlterLogDirsManagerTest {
             found.size() >= minRecords && found.size() <= acknowledgedCount + 1,
             () -> found + ", " + context);
         assertEquals(values.subList(0, found.size()), found, context);
-        ReplicaManagerFixture.await(() -> broker.mover.moves().isEmpty());
+        Await.strictly(() -> broker.mover.moves().isEmpty());
         assertEquals(found, broker.values(PARTITION), context);
         broker.assertAppends(PARTITION, "after");
         for (Path directory : dirs(crashedDirectory)) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -96,9 +97,9 @@ class RemoteCacheTest {
         Thread thread = new Thread(read);
         thread.start();
         reads.add(read);
-        while (thread.isAlive() && thread.getState() != Thread.State.WAITING) {
-          thread.join(1);
-        }
+        Await.strictly(
+            "the thread to block or end",
+            () -> !thread.isAlive() || thread.getState() == Thread.State.WAITING);
       }
     } finally {
       gate.complete(null);

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.partition.ReplicaManagerFixture;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.logging.LoggerCapture;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.KeeperError;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -53,7 +53,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
         .get(10, TimeUnit.SECONDS);
     try (LoggerCapture log = new LoggerCapture(ZkBrokerLifecycle.class)) {
       zookeeper.close();
-      ReplicaManagerFixture.await(() -> !log.lines().isEmpty());
+      Await.strictly(() -> !log.lines().isEmpty());
       assertTrue(log.lines().toString().contains("Cannot reconnect to ZooKeeper"));
     } finally {
       zookeeper.start();
@@ -65,11 +65,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
     ZkBrokerLifecycle broker = joinedBroker("");
     delete("/controller");
     awaitExistsResult("/controller", KeeperError.OK);
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (!read("/controller_epoch").equals("2") && System.nanoTime() < deadline) {
-      Thread.onSpinWait();
-    }
-    assertEquals("2", read("/controller_epoch"));
+    Await.strictly("controller epoch 2", () -> read("/controller_epoch").equals("2"));
     assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     awaitImage(broker, current -> leads(current, "t", 0));
     assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":2"));

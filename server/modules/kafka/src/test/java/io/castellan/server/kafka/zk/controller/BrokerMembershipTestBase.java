@@ -2,7 +2,6 @@ package io.castellan.server.kafka.zk.controller;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.schema.Codecs;
@@ -26,12 +25,14 @@ import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Acl;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -232,11 +233,9 @@ public abstract class BrokerMembershipTestBase {
     return error.get(10, TimeUnit.SECONDS);
   }
 
-  public void awaitExistsResult(String path, KeeperError expected) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (exists(path) != expected) {
-      assertTrue(System.nanoTime() < deadline, path);
-    }
+  public void awaitExistsResult(String path, KeeperError expected) {
+    Await.strictly(
+        expected + " for " + path, Duration.ofSeconds(10), () -> exists(path) == expected);
   }
 
   public void put(String path, @Nullable String text) throws Exception {

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.security.KafkaAclSnapshot;
 import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.List;
 import java.util.Map;
@@ -217,22 +218,19 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
     assertTrue(read("/brokers/topics/t/partitions/0/state").contains("\"controller_epoch\":3"));
   }
 
-  private static void awaitResignation(ZkBrokerLifecycle broker) throws Exception {
-    boolean resigned = false;
-    for (long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10); !resigned; ) {
-      assertTrue(System.nanoTime() < deadline, "the broker did not resign as controller");
-      CompletableFuture<Boolean> isResigned = new CompletableFuture<>();
-      broker
-          .controllerClient()
-          .withController(controllerApi -> isResigned.complete(controllerApi == null));
-      resigned = isResigned.get(10, TimeUnit.SECONDS);
-    }
+  private static void awaitResignation(ZkBrokerLifecycle broker) {
+    Await.strictly(
+        "the controller to resign",
+        () -> {
+          CompletableFuture<Boolean> resigned = new CompletableFuture<>();
+          broker
+              .controllerClient()
+              .withController(controllerApi -> resigned.complete(controllerApi == null));
+          return resigned.get(10, TimeUnit.SECONDS);
+        });
   }
 
-  private void awaitContent(String path, String text) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-    while (!read(path).equals(text)) {
-      assertTrue(System.nanoTime() < deadline, path);
-    }
+  private void awaitContent(String path, String text) {
+    Await.strictly(text + " in " + path, () -> read(path).equals(text));
   }
 }

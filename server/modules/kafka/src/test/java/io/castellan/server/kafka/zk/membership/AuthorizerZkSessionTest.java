@@ -2,8 +2,6 @@ package io.castellan.server.kafka.zk.membership;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotSame;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.security.KafkaAclEntry;
@@ -15,6 +13,7 @@ import io.castellan.server.kafka.zk.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.zk.data.ResourceAclZnode;
 import io.castellan.server.kafka.zk.store.ZkAclStore;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.List;
 import java.util.Set;
@@ -100,20 +99,12 @@ class AuthorizerZkSessionTest extends BrokerMembershipTestBase {
   private void expireAndAwaitReload() throws Exception {
     KafkaAclSnapshot before = store.snapshot();
     zookeeper.expireAllExcept(toolClient.sessionId());
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (store.snapshot() == before && System.nanoTime() < deadline) {
-      // Make a round trip to ZooKeeper so that this polling loop does not spin.
-      exists(CHROOT);
-    }
-    assertNotSame(before, store.snapshot(), "the ACLs were not reloaded");
+    Await.strictly("the ACLs to be reloaded", () -> store.snapshot() != before);
   }
 
-  private void awaitProtected(String... topics) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!protectedTopics().equals(Set.of(topics))) {
-      assertTrue(System.nanoTime() < deadline, () -> "ACLs exist for " + protectedTopics());
-      exists(CHROOT);
-    }
+  private void awaitProtected(String... topics) {
+    Await.strictly(
+        "ACLs for exactly " + Set.of(topics), () -> protectedTopics().equals(Set.of(topics)));
   }
 
   private Set<String> protectedTopics() {

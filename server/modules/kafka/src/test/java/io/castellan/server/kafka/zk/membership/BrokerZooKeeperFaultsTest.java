@@ -14,6 +14,7 @@ import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
 import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
 import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Acl;
@@ -26,7 +27,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests a broker whose ZooKeeper was restored from a backup, or denies it access to a znode. */
@@ -41,7 +41,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     resetSequence(ConfigChangeNotificationZnode.PARENT, ConfigChangeNotificationZnode.PREFIX);
     // Wait for a new broker epoch: the broker registers again only after it has reloaded the
     // configs.
-    awaitCondition(() -> broker.controllerClient().brokerEpoch() != epoch);
+    Await.strictly(() -> broker.controllerClient().brokerEpoch() != epoch);
 
     setConfig(broker, "brokers/3", Map.of("log.cleaner.threads", "4"));
     awaitImage(broker, image -> image.brokerConfig("3").containsValue("4"));
@@ -53,17 +53,17 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     store.loadAndWatch().get(10, TimeUnit.SECONDS);
     writeToken("before");
     createSequential(DelegationTokenZnode.CHANGE_PREFIX, "before");
-    awaitCondition(() -> store.tokens().containsKey("before"));
+    Await.strictly(() -> store.tokens().containsKey("before"));
 
     // No change notification is written for this token, so the broker sees it only when it reloads
     // all tokens after the session expiry.
     writeToken("restored");
     resetSequence(DelegationTokenZnode.CHANGES, DelegationTokenZnode.CHANGE_PREFIX);
-    awaitCondition(() -> store.tokens().containsKey("restored"));
+    Await.strictly(() -> store.tokens().containsKey("restored"));
 
     writeToken("after");
     createSequential(DelegationTokenZnode.CHANGE_PREFIX, "after");
-    awaitCondition(() -> store.tokens().containsKey("after"));
+    Await.strictly(() -> store.tokens().containsKey("after"));
   }
 
   @Test
@@ -112,7 +112,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
 
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
       put("/admin/delete_topics/t", null);
-      awaitCondition(
+      Await.strictly(
           () -> !lines.containing("ERROR", "path=/brokers/topics/t/extra error=NO_AUTH").isEmpty());
     }
   }
@@ -138,7 +138,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
           return null;
         });
     zookeeper.expireAllExcept(toolClient.sessionId());
-    awaitCondition(() -> broker.controllerClient().brokerEpoch() != epoch);
+    Await.strictly(() -> broker.controllerClient().brokerEpoch() != epoch);
 
     awaitImage(broker, image -> image.brokerConfig("3").containsValue("4"));
   }
@@ -166,7 +166,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   private ClusterImage imageAfterSessionExpiry(ZkBrokerLifecycle broker) throws Exception {
     long epoch = broker.controllerClient().brokerEpoch();
     zookeeper.expireAllExcept(toolClient.sessionId());
-    awaitCondition(() -> broker.controllerClient().brokerEpoch() > epoch);
+    Await.strictly(() -> broker.controllerClient().brokerEpoch() > epoch);
     return awaitImage(broker, image -> true);
   }
 
@@ -188,15 +188,6 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     put(
         DelegationTokenZnode.path(id),
         new String(DelegationTokenZnode.encode(token), StandardCharsets.UTF_8));
-  }
-
-  private void awaitCondition(BooleanSupplier condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() < deadline, "timed out");
-      // Make a round trip to ZooKeeper so that this polling loop does not spin.
-      exists("/");
-    }
   }
 
   @Test

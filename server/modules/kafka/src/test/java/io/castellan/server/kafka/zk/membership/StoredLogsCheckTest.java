@@ -9,10 +9,10 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.LogCheckpointOffsets;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.ReplicaManagerFixture;
 import io.castellan.server.kafka.zk.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.testing.Await;
 import io.castellan.zk.protocol.KeeperError;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,12 +59,12 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
 
       put(path, backup);
       zookeeper.expireAllExcept(toolClient.sessionId());
-      ReplicaManagerFixture.await(() -> !lines.containing("does not register again").isEmpty());
+      Await.strictly(() -> !lines.containing("does not register again").isEmpty());
       assertEquals(KeeperError.NO_NODE, exists("/brokers/ids/" + BROKER));
       long epoch = broker.controllerClient().brokerEpoch();
       put(path, current);
       zookeeper.expireAllExcept(toolClient.sessionId());
-      ReplicaManagerFixture.await(() -> broker.controllerClient().brokerEpoch() > epoch);
+      Await.strictly(() -> broker.controllerClient().brokerEpoch() > epoch);
     }
   }
 

@@ -9,6 +9,7 @@ import io.castellan.server.config.ServerLine;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.quorum.ElectionHello;
@@ -70,11 +71,8 @@ class ElectionConnectionManagerTest {
       peer.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       peer.getOutputStream().write(bytes(hello()::write));
       peer.getOutputStream().write(vote());
-      while (lane.depth() < 3) {
-        // Wait until three tasks are queued: the peer's initial message, its vote, and the task
-        // that resumes reading.
-        Thread.onSpinWait();
-      }
+      // The peer's initial message, its vote, and the task that resumes reading.
+      Await.strictly("three queued tasks", () -> lane.depth() >= 3);
       election.stop();
     }
     while (lane.runOnce() > 0) {
