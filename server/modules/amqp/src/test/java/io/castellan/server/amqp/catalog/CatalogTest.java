@@ -84,6 +84,12 @@ class CatalogTest {
     return cluster.server(node).broker().catalog().submit(change);
   }
 
+  /** Sends a stale update, which a node ignores once it has applied the sender's earlier ones. */
+  private void drainControlLane(int sender, int node) throws Exception {
+    Link link = cluster.server(sender).broker().peers().link(node);
+    link.call(CatalogWriter.UPDATE, new CatalogWriter.Update(0, false, List.of())).get();
+  }
+
   private void restart(Runnable whileDown) throws Exception {
     cluster.stop(0);
     whileDown.run();
@@ -159,8 +165,13 @@ class CatalogTest {
     Await.strictly(
         "the append",
         () -> log.records().stream().anyMatch(entry -> Arrays.equals(key, entry.key())));
-    assertFalse(created.isDone());
+    // The task that appends, and then any update that it has sent.
+    drainControlLane(writer, writer);
+    drainControlLane(writer, writer);
+    drainControlLane(writer, other);
     assertNull(on(writer).vhost("v"));
+    assertNull(on(other).vhost("v"));
+    assertFalse(created.isDone());
 
     cluster.stop(writer);
     log.release();

@@ -172,6 +172,7 @@ class LeaderPartitionTest {
     park(8, woken, wokenForRecords);
     broker.find(ORDERS).deleteRecords(1, 0, (error, start) -> {});
     Await.strictly(() -> woken.get() == 1);
+    broker.onLaneOf(ORDERS, () -> {});
     assertEquals(0, wokenForRecords.get());
 
     broker.append(ORDERS, "two");

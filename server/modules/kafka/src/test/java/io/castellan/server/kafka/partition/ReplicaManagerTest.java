@@ -178,6 +178,7 @@ class ReplicaManagerTest {
     CompletableFuture<LogAppendResult> pending = send(ORDERS, -1, 60_000, "three");
     CompletableFuture<ErrorCode> replicated = new CompletableFuture<>();
     find(ORDERS).awaitReplicas(60_000, replicated::complete);
+    await(CompletableFuture.runAsync(() -> {}, find(ORDERS).partition().executor()));
     assertFalse(replicated.isDone());
     lead(ORDERS, 2, List.of(BROKER));
     assertEquals(ErrorCode.NONE, await(replicated));
