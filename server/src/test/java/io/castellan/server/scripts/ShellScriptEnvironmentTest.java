@@ -16,7 +16,6 @@ import java.nio.file.attribute.FileTime;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -205,7 +204,7 @@ class ShellScriptEnvironmentTest {
 
   @Test
   void localClusterDoesNotStartWhenPortIsInUse() throws Exception {
-    int offset = freeOffset(2181, 2888, 3888, 9092);
+    int offset = FreePorts.offset(2181, 2888, 3888, 9092);
     try (ServerSocket taken =
         new ServerSocket(9092 + offset, 1, InetAddress.getLoopbackAddress())) {
       ScriptResult outcome =
@@ -219,7 +218,7 @@ class ShellScriptEnvironmentTest {
 
   @Test
   void localClusterStopsOtherServersWhenOneFailsToStart() throws Exception {
-    int offset = freeOffset(2181, 2182, 2888, 2889, 3888, 3889);
+    int offset = FreePorts.offset(2181, 2182, 2888, 2889, 3888, 3889);
 
     ScriptResult outcome =
         run(Map.of(), "castellan", "run", "--ensemble=2", "--port-offset=" + offset);
@@ -228,27 +227,6 @@ class ShellScriptEnvironmentTest {
     assertTrue(outcome.err().contains("disk full\ncastellan: server 2 failed"), outcome.err());
     long first = Long.parseLong(Files.readString(java.resolve("member")).strip());
     assertFalse(ProcessHandle.of(first).isPresent());
-  }
-
-  /**
-   * Returns a number that can be added to each of the given ports so that all resulting ports are
-   * free.
-   */
-  private static int freeOffset(int... ports) {
-    while (true) {
-      int offset = FreePorts.free() - ports[ports.length - 1];
-      if (IntStream.of(ports).allMatch(port -> isFree(port + offset))) {
-        return offset;
-      }
-    }
-  }
-
-  private static boolean isFree(int port) {
-    try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-      return socket.isBound();
-    } catch (IOException taken) {
-      return false;
-    }
   }
 
   private static void rejectAll(ServerSocket server) {

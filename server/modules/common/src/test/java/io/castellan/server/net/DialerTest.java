@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.FreePorts;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
@@ -38,7 +39,7 @@ class DialerTest {
               dnsMayRespond.join();
               throw new UnknownHostException(host);
             });
-    try (ServerSocket server = listen(1, 0)) {
+    try (ServerSocket server = listen(1, FreePorts.free())) {
       Future<Channel> named = connect(dialer, "servers.test", server.getLocalPort());
       assertEquals(loopback(1), peer(connect(dialer, "127.0.0.1", server.getLocalPort())));
       assertFalse(named.isDone());
@@ -51,7 +52,7 @@ class DialerTest {
   void skipsAddressesThatAreDownAndMovesOnAtEachReconnect() throws Exception {
     Dialer dialer = new Dialer(host -> new InetAddress[] {loopback(3), loopback(1), loopback(2)});
     int port;
-    try (ServerSocket first = listen(1, 0);
+    try (ServerSocket first = listen(1, FreePorts.free());
         ServerSocket second = listen(2, first.getLocalPort())) {
       port = second.getLocalPort();
       for (int expected : new int[] {1, 2, 1}) {
@@ -68,7 +69,7 @@ class DialerTest {
   void staysInTheFamilyOfTheFirstAddress() throws Exception {
     Dialer dialer = new Dialer(host -> new InetAddress[] {loopback(1), NetUtil.LOCALHOST6});
     int port;
-    try (ServerSocket server = listen(1, 0)) {
+    try (ServerSocket server = listen(1, FreePorts.free())) {
       port = server.getLocalPort();
       assertEquals(loopback(1), peer(connect(dialer, "servers.test", port)));
       assertFalse(dialer.hasAlternatives());

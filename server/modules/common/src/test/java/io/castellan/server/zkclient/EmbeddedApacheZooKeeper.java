@@ -1,5 +1,6 @@
 package io.castellan.server.zkclient;
 
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,11 +15,11 @@ public final class EmbeddedApacheZooKeeper implements AutoCloseable {
   private final Path dir;
   private ZooKeeperServer server;
   private NIOServerCnxnFactory connections;
-  private InetSocketAddress address;
+  private final InetSocketAddress address;
 
   public EmbeddedApacheZooKeeper(Path dir) throws IOException {
     this.dir = dir;
-    this.address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    this.address = new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.free());
     start();
   }
 
@@ -60,7 +61,6 @@ public final class EmbeddedApacheZooKeeper implements AutoCloseable {
       connections = new NIOServerCnxnFactory();
       connections.configure(address, 100);
       connections.startup(server);
-      address = new InetSocketAddress(address.getAddress(), connections.getLocalPort());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException(e);

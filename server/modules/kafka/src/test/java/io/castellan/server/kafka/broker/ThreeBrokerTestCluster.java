@@ -11,6 +11,7 @@ import io.castellan.server.metrics.prometheus.PrometheusSample;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,7 +92,8 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
   void start(int id, UnaryOperator<BrokerConfig> configModifier) throws Exception {
     Map<String, String> properties = new HashMap<>(extraConfig);
     properties.put("broker.id", String.valueOf(id));
-    properties.put("listeners", "PLAINTEXT://127.0.0.1:" + ports.getOrDefault(id, 0));
+    int port = ports.computeIfAbsent(id, unused -> FreePorts.free());
+    properties.put("listeners", "PLAINTEXT://127.0.0.1:" + port);
     properties.put("log.dirs", directory(id).toString());
     properties.put("zookeeper.connect", "127.0.0.1:" + zooKeeper.address().getPort());
     properties.put("broker.rack", "rack-" + id);
@@ -106,7 +108,6 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
             (lane, failure) -> laneFailure.set(failure),
             () -> laneFailure.set(new AssertionError("all log directories are offline")));
     brokers.put(id, broker);
-    ports.put(id, broker.address(0).getPort());
   }
 
   KafkaBroker broker(int id) {

@@ -17,6 +17,7 @@ import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.FreePorts;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -45,7 +46,7 @@ class InterBrokerClientTest {
 
   @BeforeEach
   void start() throws IOException {
-    peer = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
+    peer = new ServerSocket(FreePorts.free(), 5, InetAddress.getLoopbackAddress());
     client = newClient(transport, peer.getLocalPort(), TIMEOUT_MS);
   }
 
