@@ -52,10 +52,15 @@ record RegistryClient(HttpClient http, String url, Map<String, String> headers) 
         send("POST", "/subjects/" + subject + "/versions", schema(name)).body().getBytes(UTF_8));
   }
 
-  /** Registers {@link #schema} and returns its id. Like Confluent's clients, it retries a 5xx. */
+  /** Registers {@link #schema} and returns its id. */
   int id(String subject, String name) {
+    return id(subject, name, 0);
+  }
+
+  /** Retries a 5xx, as Confluent's clients do. */
+  int id(String subject, String name, int retries) {
     JsonNode response = register(subject, name);
-    for (int retry = 0; retry < 6 && response.path("error_code").asInt() > 50000; retry++) {
+    for (int retry = 0; retry < retries && response.path("error_code").asInt() > 50000; retry++) {
       response = register(subject, name);
     }
     assertTrue(response.has("id"), response::toString);

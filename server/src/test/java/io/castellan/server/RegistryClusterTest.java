@@ -32,6 +32,9 @@ class RegistryClusterTest {
   private final Map<Integer, RegistryClient> nodes = new ConcurrentHashMap<>();
   private final Map<Integer, String> names = new ConcurrentHashMap<>();
 
+  /** How often a request may get a 5xx: never, until the failover. */
+  private volatile int retries;
+
   @Test
   void idsAreUniqueAndKeptWhileEveryNodeWritesAndTheLeaderDies() throws Exception {
     ExecutorService writers = Executors.newCachedThreadPool();
@@ -66,6 +69,7 @@ class RegistryClusterTest {
       awaitAll(writers, () -> write(1, 2, "A"), () -> write(2, 3, "B"), () -> write(3, 1, "C"));
       assertEquals(61, names.keySet().stream().mapToInt(id -> id).max().orElseThrow());
 
+      retries = 6;
       awaitAll(
           writers,
           () -> write(2, 3, "D"),
@@ -93,16 +97,16 @@ class RegistryClusterTest {
   private @Nullable Void write(int writer, int reader, String prefix) {
     for (int i = 0; i < 20; i++) {
       String name = prefix + i;
-      int id = node(writer).id(name, name);
+      int id = node(writer).id(name, name, retries);
       assertNull(names.put(id, name), "id " + id + " was given twice");
       assertHas(node(reader), id, name);
     }
     return null;
   }
 
-  private static void assertHas(RegistryClient node, int id, String name) {
+  private void assertHas(RegistryClient node, int id, String name) {
     HttpResponse<String> response = node.send("GET", "/schemas/ids/" + id + "/schema", "");
-    for (int retry = 0; retry < 6 && response.statusCode() == 500; retry++) {
+    for (int retry = 0; retry < retries && response.statusCode() == 500; retry++) {
       response = node.send("GET", "/schemas/ids/" + id + "/schema", "");
     }
     assertTrue(response.body().contains('"' + name + '"'), response.body());
