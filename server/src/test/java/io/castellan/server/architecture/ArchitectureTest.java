@@ -9,7 +9,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -40,9 +39,14 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
+import javax.tools.JavaCompiler;
+import javax.tools.StandardJavaFileManager;
+import javax.tools.StandardLocation;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -53,13 +57,21 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>Two checks ensure that no rule passes merely because it matches no classes. Every package that
  * a rule names must exist, and every rule must reject a sample class that violates it.
  */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ArchitectureTest {
   private static final String ROOT = "io.castellan.";
 
-  private static final JavaClasses PRODUCTION =
+  private static final JavaCompiler JAVAC = ToolProvider.getSystemJavaCompiler();
+
+  /** Shared by the examples, because it indexes every jar of the class path. */
+  private final StandardJavaFileManager files = JAVAC.getStandardFileManager(null, null, null);
+
+  /** Not static, because it would fill much of the heap for the JVM's later tests. */
+  private final JavaClasses production =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .withImportOption(location -> !location.contains("-tests.jar"))
+          .withImportOption(location -> !location.contains("/io/castellan/testing/"))
           .importPackages("io.castellan");
 
   /**
@@ -99,13 +111,18 @@ class ArchitectureTest {
     }
   }
 
+  @AfterAll
+  void closeJars() throws IOException {
+    files.close();
+  }
+
   /** The protocol modules keep their specifications' names, such as two kinds of Heartbeat. */
   @Test
   void noTwoClassesOfTheServerShareAName() {
     Set<String> names = new HashSet<>();
     assertEquals(
         List.of(),
-        PRODUCTION.that(in("server")).stream()
+        production.that(in("server")).stream()
             .filter(JavaClass::isTopLevelClass)
             .map(JavaClass::getSimpleName)
             .filter(name -> !name.matches("package-info|Jte.*Generated") && !names.add(name))
@@ -114,17 +131,17 @@ class ArchitectureTest {
 
   @Test
   void rulesSeeAllModulesAndCallsInsideLambdas() {
-    assertTrue(PRODUCTION.containPackage(ROOT + "zk.protocol"));
-    assertTrue(PRODUCTION.containPackage(ROOT + "kafka.protocol"));
+    assertTrue(production.containPackage(ROOT + "zk.protocol"));
+    assertTrue(production.containPackage(ROOT + "kafka.protocol"));
     assertTrue(
-        PRODUCTION.get(ROOT + "server.Castellan").getMethodCallsFromSelf().stream()
+        production.get(ROOT + "server.Castellan").getMethodCallsFromSelf().stream()
             .anyMatch(call -> call.isDeclaredInLambda()));
   }
 
   @ParameterizedTest
   @MethodSource("rules")
   void productionCodeFollowsEveryArchitectureRule(Rule rule) {
-    rule.check().because(rule.reason()).check(PRODUCTION);
+    rule.check().because(rule.reason()).check(production);
   }
 
   @ParameterizedTest
@@ -134,12 +151,12 @@ class ArchitectureTest {
     assertTrue(rule.check().evaluate(compile(rule.violation(), directory)).hasViolation());
   }
 
-  static Stream<Rule> rules() {
+  Stream<Rule> rules() {
     return Stream.of(layerRules(), plumbingRules(), coreRules(), threadRules())
         .flatMap(List::stream);
   }
 
-  private static List<Rule> layerRules() {
+  private List<Rule> layerRules() {
     return List.of(
         new Rule(
             "the protocol modules only convert between bytes and records",
@@ -307,7 +324,7 @@ class ArchitectureTest {
    * pure state machines. Pure state machines let a simulation test be replayed from its random
    * seed.
    */
-  private static List<Rule> coreRules() {
+  private List<Rule> coreRules() {
     DescribedPredicate<JavaClass> cores =
         in(
             "server.zk.tree",
@@ -377,7 +394,7 @@ class ArchitectureTest {
    * Returns the rules for thread use. Every mutable object belongs to one lane or event loop, and
    * only lanes and event loops may create threads.
    */
-  private static List<Rule> threadRules() {
+  private List<Rule> threadRules() {
     // A main class may create a Thread, because the JVM's shutdown hook has to be one.
     DescribedPredicate<JavaClass> nonThreadOwners =
         not(in("server.lane", "server.net").or(belongToAnyOf(Castellan.class, ConsoleMain.class)));
@@ -418,7 +435,7 @@ class ArchitectureTest {
   }
 
   /** Returns the rules that keep a server from bringing a second copy of what all of them share. */
-  private static List<Rule> plumbingRules() {
+  private List<Rule> plumbingRules() {
     String messages = "io.castellan.kafka.protocol.message.";
     return List.of(
         // Raft asks for a new voter's features.
@@ -461,11 +478,12 @@ class ArchitectureTest {
                     describe(
                         "reads a request's path",
                         access ->
-                            access
-                                .getTarget()
-                                .getFullName()
-                                .matches(
-                                    ".*\\.(HttpCall\\.(path|uri)|HttpTarget\\.(segments|nonEmptySegments))\\(\\)"))),
+                            access.getTargetOwner().getSimpleName().startsWith("Http")
+                                && access
+                                    .getTarget()
+                                    .getFullName()
+                                    .matches(
+                                        ".*\\.(HttpCall\\.(path|uri)|HttpTarget\\.(segments|nonEmptySegments))\\(\\)"))),
             "server.amqp",
             "String route(io.castellan.server.http.HttpCall call) { return call.path(); }"),
         onlyUsedIn(
@@ -486,7 +504,7 @@ class ArchitectureTest {
             "com.fasterxml.jackson.databind.json.JsonMapper.builder()"));
   }
 
-  private static Rule onlyUsedIn(
+  private Rule onlyUsedIn(
       String reason, String typeRegex, DescribedPredicate<JavaClass> owners, String violation) {
     return new Rule(
         reason,
@@ -495,7 +513,7 @@ class ArchitectureTest {
         violation + " used;");
   }
 
-  private static Rule onlyCreatedIn(
+  private Rule onlyCreatedIn(
       String reason, String typeRegex, DescribedPredicate<JavaClass> owners, String violation) {
     return new Rule(
         reason,
@@ -506,13 +524,13 @@ class ArchitectureTest {
                 describe(
                     "creates " + typeRegex,
                     call ->
-                        call.getName().matches("<init>|builder")
+                        (call.getName().equals("<init>") || call.getName().equals("builder"))
                             && call.getTargetOwner().getName().matches(typeRegex))),
         "server.amqp",
         "Object value = " + violation + ";");
   }
 
-  private static Rule forbid(String reason, String from, String to) {
+  private Rule forbid(String reason, String from, String to) {
     return new Rule(
         reason + " (" + from + " must not use " + to + ")",
         noClasses().that(in(from)).should().dependOnClassesThat(in(to)),
@@ -527,12 +545,18 @@ class ArchitectureTest {
    * Returns a predicate that matches classes in the given packages, named relative to {@code
    * io.castellan}, and in their subpackages. Fails if one of the packages does not exist.
    */
-  private static DescribedPredicate<JavaClass> in(String... packages) {
-    List<String> patterns = Stream.of(packages).map(name -> ROOT + name + "..").toList();
-    for (String pattern : patterns) {
-      assertFalse(PRODUCTION.that(resideInAnyPackage(pattern)).isEmpty(), "no package " + pattern);
+  private DescribedPredicate<JavaClass> in(String... packages) {
+    Set<String> names = new HashSet<>();
+    for (String name : packages) {
+      assertTrue(production.containPackage(ROOT + name), "no package " + name);
+      names.add(ROOT + name);
+      production
+          .getPackage(ROOT + name)
+          .getSubpackagesInTree()
+          .forEach(subpackage -> names.add(subpackage.getName()));
     }
-    return resideInAnyPackage(patterns.toArray(String[]::new));
+    return describe(
+        "reside in " + List.of(packages), type -> names.contains(type.getPackageName()));
   }
 
   private static boolean holdsRecordsOnly(JavaClass type) {
@@ -541,9 +565,10 @@ class ArchitectureTest {
         || type.getMethods().stream().allMatch(method -> method.getName().startsWith("lambda"));
   }
 
-  private static JavaClasses compile(List<Example> examples, Path directory) throws IOException {
-    Path classes = directory.resolve("classes");
-    List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", classes.toString()));
+  private JavaClasses compile(List<Example> examples, Path directory) throws IOException {
+    Path classes = Files.createDirectory(directory.resolve("classes"));
+    files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
+    List<Path> sources = new ArrayList<>();
     for (Example example : examples) {
       Path source =
           Files.createDirectory(directory.resolve(example.packageName())).resolve("Example.java");
@@ -551,10 +576,10 @@ class ArchitectureTest {
           source,
           "package %s%s; public class Example { %s }"
               .formatted(ROOT, example.packageName(), example.body()));
-      arguments.add(source.toString());
+      sources.add(source);
     }
-    ToolProvider javac = ToolProvider.findFirst("javac").orElseThrow();
-    assertEquals(0, javac.run(System.out, System.err, arguments.toArray(String[]::new)));
+    var units = files.getJavaFileObjectsFromPaths(sources);
+    assertTrue(JAVAC.getTask(null, files, null, List.of("-proc:none"), null, units).call());
     return new ClassFileImporter().importPath(classes);
   }
 }

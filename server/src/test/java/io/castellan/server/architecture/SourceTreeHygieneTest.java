@@ -44,6 +44,7 @@ class SourceTreeHygieneTest {
           "zk-protocol");
   private static final Set<String> GENERATED_DIRS =
       Set.of("target", "conf", "data", "logs", "tools");
+  private static final List<Path> FILES = listFiles();
 
   @Test
   void repositoryRootHasNoUnexpectedFilesOrDirectories() throws IOException {
@@ -61,23 +62,23 @@ class SourceTreeHygieneTest {
 
   @Test
   void sourcesContainNoTodoCommentsDisabledTestsOrSleepCalls() {
-    Pattern leftover =
-        Pattern.compile(
-            "\\b(TO" + "DO|FIX" + "ME|XX" + "X)\\b|@Dis" + "abled|Thread\\.sl" + "eep\\(");
-
-    assertEquals(List.of(), linesWith(leftover, file -> true));
+    for (String word : List.of("TO" + "DO", "FIX" + "ME", "XX" + "X")) {
+      Pattern wholeWord = Pattern.compile("\\b" + word + "\\b");
+      assertEquals(List.of(), linesWith(anyOf(word).and(wholeWord.asPredicate()), file -> true));
+    }
+    assertEquals(List.of(), linesWith(anyOf("@Dis" + "abled", "Thread.sl" + "eep("), file -> true));
   }
 
   /** A test waits with {@code Await}, unless the passing of time is itself what it needs. */
   @Test
   void everySleepInAModulesTestsHasACommentThatSaysWhy() {
-    Pattern sleep = Pattern.compile("(SECONDS|MINUTES)\\.sleep\\(|\\bpark(Nanos|Until)\\(");
+    Predicate<String> sleep = anyOf("S.sl" + "eep(", "park" + "Nanos(", "park" + "Until(");
     List<String> unexplained = new ArrayList<>();
-    for (Path file : files()) {
+    for (Path file : FILES) {
       if (file.toString().contains("/src/test/") && !relative(file).startsWith("compat-tests")) {
         List<String> lines = text(file).lines().toList();
         for (int i = 1; i < lines.size(); i++) {
-          if (sleep.matcher(lines.get(i)).find() && !lines.get(i - 1).contains("// Sleep ")) {
+          if (sleep.test(lines.get(i)) && !lines.get(i - 1).contains("// Sleep ")) {
             unexplained.add(relative(file) + ":" + (i + 1));
           }
         }
@@ -125,8 +126,8 @@ class SourceTreeHygieneTest {
 
   @Test
   void hasNoMachineSpecificPaths() {
-    Pattern machinePath =
-        Pattern.compile("/wo" + "rk/|\\.\\./sha" + "red/|/ro" + "ot/|bri" + "ef\\.md");
+    Predicate<String> machinePath =
+        anyOf("/wo" + "rk/", "../sha" + "red/", "/ro" + "ot/", "bri" + "ef.md");
 
     assertEquals(List.of(), linesWith(machinePath, file -> true));
   }
@@ -134,7 +135,7 @@ class SourceTreeHygieneTest {
   @Test
   void everyPackageHasDocumentedPackageInfo() {
     Set<Path> undocumented = new TreeSet<>();
-    for (Path file : files()) {
+    for (Path file : FILES) {
       Path sibling = file.resolveSibling("package-info.java");
       if (isMainCode(file)
           && (!Files.exists(sibling) || !text(sibling).matches("(?s)/\\*\\*.*@NullMarked.*"))) {
@@ -149,7 +150,7 @@ class SourceTreeHygieneTest {
   void filesHaveUnixLineEndings() {
     assertEquals(
         List.of(),
-        files().stream()
+        FILES.stream()
             .filter(file -> text(file).contains("\r\n"))
             .map(SourceTreeHygieneTest::relative)
             .toList());
@@ -157,17 +158,26 @@ class SourceTreeHygieneTest {
 
   @Test
   void hygieneChecksScanBothJavaSourcesAndShellScripts() {
-    assertTrue(files().stream().anyMatch(file -> file.endsWith("SourceTreeHygieneTest.java")));
-    assertTrue(files().stream().anyMatch(file -> file.endsWith("bin/castellan")));
+    assertTrue(FILES.stream().anyMatch(file -> file.endsWith("SourceTreeHygieneTest.java")));
+    assertTrue(FILES.stream().anyMatch(file -> file.endsWith("bin/castellan")));
+  }
+
+  /** Finds literal texts, many times faster than a regular expression does. */
+  private static Predicate<String> anyOf(String... texts) {
+    return searched -> Stream.of(texts).anyMatch(searched::contains);
   }
 
   private static List<String> linesWith(Pattern pattern, Predicate<Path> where) {
+    return linesWith(pattern.asPredicate(), where);
+  }
+
+  private static List<String> linesWith(Predicate<String> finds, Predicate<Path> where) {
     List<String> found = new ArrayList<>();
-    for (Path file : files()) {
-      if (where.test(file)) {
+    for (Path file : FILES) {
+      if (where.test(file) && finds.test(text(file))) {
         List<String> lines = text(file).lines().toList();
         for (int i = 0; i < lines.size(); i++) {
-          if (pattern.matcher(lines.get(i)).find()) {
+          if (finds.test(lines.get(i))) {
             found.add(relative(file) + ":" + (i + 1) + ": " + lines.get(i).strip());
           }
         }
@@ -181,7 +191,7 @@ class SourceTreeHygieneTest {
   }
 
   /** Returns the project's text files, excluding build output and hidden tool directories. */
-  private static List<Path> files() {
+  private static List<Path> listFiles() {
     List<Path> files = new ArrayList<>();
     try {
       Files.walkFileTree(
