@@ -42,6 +42,7 @@ class InSyncRouteTest {
           "broker",
           Map.of("castellan.console.listener", console, "replica.fetch.max.bytes", "1000"));
       cluster.start(1, 2);
+      cluster.everyBroker().awaitBrokers(2);
       try (Admin admin = cluster.admin();
           KafkaProducer<byte[], byte[]> producer =
               new KafkaProducer<>(

@@ -83,6 +83,7 @@ class KraftClusterTest {
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 0, 256, 3072)) {
       ids.forEach(id -> cluster.define(id, COMBINED, Map.of("broker.session.timeout.ms", "4000")));
       cluster.start(0, 256, 3072);
+      cluster.everyBroker().awaitBrokers(3);
       QuorumInfo before;
       try (Admin admin = cluster.admin()) {
         before = admin.describeMetadataQuorum().quorumInfo().get();

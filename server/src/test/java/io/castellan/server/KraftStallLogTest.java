@@ -27,6 +27,7 @@ class KraftStallLogTest {
       cluster.define(1, KraftTestCluster.COMBINED, raft);
       cluster.define(2, "broker", raft);
       cluster.start(1, 2);
+      cluster.everyBroker().awaitBrokers(2);
       try (Admin admin = cluster.admin()) {
         admin
             .createTopics(List.of(new NewTopic("t", Map.of(0, List.of(1), 1, List.of(2)))))

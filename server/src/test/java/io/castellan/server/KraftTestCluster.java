@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.storagetool.StorageTool;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -129,6 +130,11 @@ final class KraftTestCluster implements AutoCloseable {
         .filter(brokerPorts::containsKey)
         .map(id -> "127.0.0.1:" + brokerPorts.get(id))
         .collect(Collectors.joining(","));
+  }
+
+  /** Returns the barrier for the brokers that are running. */
+  EveryBroker everyBroker() {
+    return EveryBroker.of(bootstrapServers());
   }
 
   Admin admin() {

@@ -134,7 +134,7 @@ class RaftClusterTest {
           .forEach(id -> cluster.define(id, COMBINED, raft("min.insync.replicas", "2")));
       cluster.start(1, 2, 3);
       try (Admin admin = cluster.admin()) {
-        Await.strictly("three brokers", () -> admin.describeCluster().nodes().get().size() == 3);
+        cluster.everyBroker().awaitBrokers(3);
         int leader = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
         List<Integer> replicas = List.of(leader, leader % 3 + 1, (leader + 1) % 3 + 1);
         admin
@@ -153,7 +153,7 @@ class RaftClusterTest {
         admin.createTopics(List.of(new NewTopic("new", 1, (short) 3))).all().get();
 
         cluster.start(leader);
-        Await.strictly("the full ISR", () -> orders(admin).isr().size() == 3);
+        cluster.everyBroker().awaitInSync("orders");
         assertTrue(
             names(cluster.logDir(leader)).stream()
                 .anyMatch(name -> name.matches("gone-0\\..*-stray")),
@@ -247,9 +247,7 @@ class RaftClusterTest {
       assertFalse(Files.exists(spare.resolve("orders-0")));
       cluster.start(1);
       cluster.start(2);
-      try (Admin admin = cluster.admin()) {
-        Await.strictly("the full ISR", () -> orders(admin).isr().size() == 2);
-      }
+      cluster.everyBroker().awaitInSync("orders");
       assertRecords(cluster, 10);
     }
   }

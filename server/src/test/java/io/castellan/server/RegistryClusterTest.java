@@ -18,7 +18,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.apache.kafka.clients.admin.Admin;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,9 +58,7 @@ class RegistryClusterTest {
         cluster.format(id, "-t", "MkU3OEVBNTcwNTJENDM2Qk");
       }
       cluster.start(0, 1, 2, 3);
-      try (Admin admin = cluster.admin()) {
-        Await.strictly("three brokers", () -> admin.describeCluster().nodes().get().size() == 3);
-      }
+      cluster.everyBroker().awaitBrokers(3);
       // The node that creates the topic leads it.
       assertEquals(1, node(1).id("first", "First"));
       assertHas(node(2), 1, "First");

@@ -163,6 +163,7 @@ final class BalanceSite implements AutoCloseable {
     }
     start(brokers.subList(0, 3));
     admin.createTopics(List.of(new NewTopic(TOPIC, partitions, (short) 3))).all().get();
+    Machine.everyBroker(brokers).awaitTopic(TOPIC);
     Map<String, Object> config = client();
     config.put("max.in.flight.requests.per.connection", 1);
     try (var producer =
@@ -184,10 +185,8 @@ final class BalanceSite implements AutoCloseable {
   }
 
   void awaitLiveBrokers() throws Exception {
-    List<Machine> running = brokers.stream().filter(Machine::isRunning).toList();
-    for (Machine broker : running) {
-      Await.strictly(() -> broker.broker().logCluster().liveBrokers().size() == running.size());
-    }
+    Machine.everyBroker(brokers)
+        .awaitBrokers((int) brokers.stream().filter(Machine::isRunning).count());
   }
 
   private void launch(List<Machine> machines) throws Exception {

@@ -144,11 +144,7 @@ final class CopySite implements AutoCloseable {
       assertTrue(
           machines.stream().allMatch(Machine::isRunning), () -> site.log.takeProblems().toString());
     }
-    Await.strictly(
-        () ->
-            brokers.stream()
-                .allMatch(
-                    broker -> broker.broker().logCluster().liveBrokers().size() == brokers.size()));
+    Machine.everyBroker(brokers).awaitBrokers(brokers.size());
     return this;
   }
 
@@ -173,13 +169,13 @@ final class CopySite implements AutoCloseable {
   void create(String topic, String... values) throws Exception {
     Await.eventually(
         () -> admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get());
-    Await.eventually(() -> assertEquals("", read(topic)));
+    Machine.everyBroker(brokers).awaitTopic(topic);
     write(topic, values);
   }
 
   void delete(String topic) throws Exception {
     admin.deleteTopics(List.of(topic)).all().get();
-    Await.eventually(() -> assertFalse(admin.listTopics().names().get().contains(topic)));
+    Machine.everyBroker(brokers).awaitNoTopic(topic);
   }
 
   /** Appends one batch to the first partition. */
@@ -275,19 +271,8 @@ final class CopySite implements AutoCloseable {
   }
 
   void expectConfig(String topic, String key, String value) throws Exception {
-    Await.eventually(
-        () ->
-            assertEquals(
-                value,
-                admin
-                    .describeConfigs(List.of(new ConfigResource(ConfigResource.Type.TOPIC, topic)))
-                    .all()
-                    .get()
-                    .values()
-                    .iterator()
-                    .next()
-                    .get(key)
-                    .value()));
+    Machine.everyBroker(brokers)
+        .awaitConfig(new ConfigResource(ConfigResource.Type.TOPIC, topic), key, value);
   }
 
   @Override

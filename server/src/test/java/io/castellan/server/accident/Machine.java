@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.log.HostCrashDetector;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -124,6 +125,12 @@ final class Machine {
   boolean isRunning() {
     Server started = node;
     return started != null && !started.hasFailed();
+  }
+
+  /** Returns the barrier for those of the brokers that are running. */
+  static EveryBroker everyBroker(List<Machine> brokers) {
+    return EveryBroker.of(
+        brokers.stream().filter(Machine::isRunning).map(broker -> broker.port("kafka")).toList());
   }
 
   /** Returns the broker, and throws if none runs. */

@@ -213,7 +213,13 @@ class SignedOAuthBearerIntegrationTest {
               ThreeBrokerTestCluster.produce(producer, acked.size(), acked);
               return provider.tokenRequests("broker") >= requests + 6;
             });
-        ThreeBrokerTestCluster.awaitFullIsr(admin, "t");
+        Await.strictly(
+            "full ISRs",
+            () ->
+                cluster.broker(0).logCluster().partitions("t").stream()
+                        .filter(partition -> partition.isr().size() == 3)
+                        .count()
+                    == ThreeBrokerTestCluster.PARTITIONS);
       }
     }
   }

@@ -107,7 +107,6 @@ class TieredReplicationTest {
     try (ThreeBrokerTestCluster cluster =
             new ThreeBrokerTestCluster(dir, TieredStorageTest.config(store));
         Admin admin = cluster.admin()) {
-      Await.strictly(() -> admin.describeCluster().nodes().get().size() == 3);
       admin
           .createTopics(List.of(new NewTopic("__remote_log_metadata", Map.of(0, List.of(0, 1)))))
           .all()
@@ -138,7 +137,6 @@ class TieredReplicationTest {
   }
 
   private static void createTopics(Admin admin) throws Exception {
-    Await.strictly(() -> admin.describeCluster().nodes().get().size() == 3);
     admin
         .createTopics(
             List.of(

@@ -54,7 +54,7 @@ class InterBrokerAddressChangeTest {
       for (int id : List.of(0, 2)) {
         cluster.stop(id);
         cluster.start(id);
-        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        cluster.awaitIsrSize(3);
         next = ThreeBrokerTestCluster.produce(producer, next, acked);
       }
       cluster.assertTopicContains(acked);

@@ -76,7 +76,6 @@ class LogClusterTest {
                 "replica.fetch.response.max.bytes", "1048576",
                 "socket.request.max.bytes", "1048576",
                 "compression.type", "gzip"));
-    Await.strictly(() -> logs(0).liveBrokers().size() == 3);
     List<List<Integer>> replicas = List.of(List.of(0, 1, 2), List.of(1, 2, 0), List.of(2, 0, 1));
     Map<String, String> config =
         Map.of("flush.messages", "1", "segment.bytes", String.valueOf(SEGMENT_BYTES));
@@ -144,7 +143,6 @@ class LogClusterTest {
   void aLeaderThatCannotReadItsLogGivesWay(@TempDir Path dir) throws Exception {
     try (ThreeBrokerTestCluster own = new ThreeBrokerTestCluster(dir, Map.of())) {
       LogCluster logs = own.broker(0).logCluster();
-      Await.strictly(() -> logs.liveBrokers().size() == 3);
       logs.createTopic(TOPIC, List.of(List.of(0, 1)), Map.of("flush.messages", "1")).get();
       RecordLog leader = logs.log(TOPIC, 0);
       assertTrue(append(leader, awaitLeading(leader), 0, new byte[1]).get());

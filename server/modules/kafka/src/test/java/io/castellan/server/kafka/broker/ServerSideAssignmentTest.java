@@ -47,9 +47,6 @@ class ServerSideAssignmentTest {
                 "100",
                 "group.consumer.heartbeat.interval.ms",
                 "100"));
-    try (Admin admin = cluster.admin()) {
-      Await.strictly(() -> admin.describeCluster().nodes().get().size() == 3);
-    }
     create("a", 0, 1, 1, 0);
     create("b", 0, 1, 1, 0);
   }
@@ -102,6 +99,7 @@ class ServerSideAssignmentTest {
     try (Admin admin = cluster.admin()) {
       admin.createTopics(List.of(new NewTopic(topic, replicas))).all().get();
     }
+    cluster.everyBroker().awaitTopic(topic);
   }
 
   private KafkaConsumer<Integer, Integer> consumer(String group, String assignor, String rack) {

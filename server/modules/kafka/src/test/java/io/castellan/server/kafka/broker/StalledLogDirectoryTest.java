@@ -64,10 +64,10 @@ class StalledLogDirectoryTest {
           Admin deleter = cluster.admin();
           KafkaProducer<Integer, Integer> producer = cluster.producer();
           KafkaProducer<Integer, Integer> blocked = producerWithoutRetries(cluster)) {
-        createTopicIn(admin, "stalled-leader", BROKER, stalled);
-        createTopicIn(admin, "stalled-follower", 0, stalled);
-        createTopicIn(admin, "healthy-leader", BROKER, healthy);
-        createTopicIn(admin, "healthy-follower", 0, healthy);
+        createTopicIn(cluster, admin, "stalled-leader", BROKER, stalled);
+        createTopicIn(cluster, admin, "stalled-follower", 0, stalled);
+        createTopicIn(cluster, admin, "healthy-leader", BROKER, healthy);
+        createTopicIn(cluster, admin, "healthy-follower", 0, healthy);
         assertEquals(0, offsetOf(send(producer, "stalled-leader")));
         try {
           // Block only the log append at first, so that the stall is detected on the partition's
@@ -133,7 +133,7 @@ class StalledLogDirectoryTest {
       Path second = disk.root().resolve("b");
       try (Admin admin = cluster.admin()) {
         // The next new partition goes to the emptier second directory.
-        createTopicIn(admin, "other", BROKER, first);
+        createTopicIn(cluster, admin, "other", BROKER, first);
         disk.clearOperations();
         disk.hangWhen(SimulatedFileOperation.below(first));
         ThreeBrokerTestCluster.createTopic(admin, "__consumer_offsets", BROKER);
@@ -162,10 +162,11 @@ class StalledLogDirectoryTest {
     }
   }
 
-  private static void createTopicIn(Admin admin, String topic, int leader, Path directory)
+  private static void createTopicIn(
+      ThreeBrokerTestCluster cluster, Admin admin, String topic, int leader, Path directory)
       throws Exception {
     ThreeBrokerTestCluster.createTopic(admin, topic, leader);
-    ThreeBrokerTestCluster.awaitFullIsr(admin, topic);
+    cluster.awaitFullIsr(topic);
     move(admin, topic, directory);
   }
 

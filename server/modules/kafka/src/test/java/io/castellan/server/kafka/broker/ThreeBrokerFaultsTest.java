@@ -8,6 +8,7 @@ import io.castellan.server.config.LogSettings;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
+import io.castellan.testing.EveryBroker;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -44,10 +45,15 @@ class ThreeBrokerFaultsTest {
         int sent = ThreeBrokerTestCluster.produce(producer, 0, acked);
         disk.hangWhen(SimulatedFileOperation.of(Kind.WRITE, ".log"));
         sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
-        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 2);
+        // With one log directory, the hung write may block an event loop of broker 2.
+        EveryBroker.of(List.of(cluster.port(0), cluster.port(1)))
+            .awaitPartitions(
+                "t",
+                "two in sync",
+                all -> all.stream().allMatch(info -> info.isrNodes().size() == 2));
         sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
         disk.heal();
-        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        cluster.awaitIsrSize(3);
         ThreeBrokerTestCluster.produce(producer, sent, acked);
       } finally {
         disk.heal();
@@ -73,9 +79,9 @@ class ThreeBrokerFaultsTest {
       }
       sent = ThreeBrokerTestCluster.produce(producer, sent, kept);
       cluster.start(2);
-      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.isr().size() == 3);
+      cluster.awaitPartitions(info -> info.isrNodes().size() == 3);
       cluster.stop(1);
-      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.leader().id() == 2);
+      cluster.awaitPartitions(info -> info.leaderId() == 2);
       ThreeBrokerTestCluster.produce(producer, sent, kept);
       cluster.assertTopicContains(kept);
     }
@@ -89,11 +95,11 @@ class ThreeBrokerFaultsTest {
       Map<Integer, List<Integer>> replicas =
           Map.of(0, List.of(0, 1, 2), 1, List.of(1, 2, 0), 2, List.of(2, 0, 1));
       admin.createTopics(List.of(new NewTopic("t", replicas))).all().get();
-      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.leader().id() == info.partition());
+      cluster.awaitPartitions(info -> info.leaderId() == info.partitionIndex());
       cluster.stop(1);
-      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.leader().id() != 1);
+      cluster.awaitPartitions(info -> info.leaderId() != 1);
       cluster.start(1);
-      ThreeBrokerTestCluster.awaitPartitions(admin, info -> info.leader().id() == info.partition());
+      cluster.awaitPartitions(info -> info.leaderId() == info.partitionIndex());
     }
   }
 
@@ -111,10 +117,10 @@ class ThreeBrokerFaultsTest {
         int sent = ThreeBrokerTestCluster.produce(producer, 0, acked);
         disk.setFreeSpace(100);
         sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
-        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 2);
+        cluster.awaitIsrSize(2);
         sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
         disk.heal();
-        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        cluster.awaitIsrSize(3);
         ThreeBrokerTestCluster.produce(producer, sent, acked);
       }
       cluster.assertTopicContains(acked);
@@ -144,15 +150,15 @@ class ThreeBrokerFaultsTest {
               .add(partition);
         }
         assertFalse(failed.isEmpty() || healthy.isEmpty());
-        ThreeBrokerTestCluster.awaitPartitions(
-            admin, info -> failed.contains(info.partition()) == (info.leader().id() != 2));
-        ThreeBrokerTestCluster.awaitPartitions(
-            admin, info -> failed.contains(info.partition()) == (info.isr().size() == 2));
+        cluster.awaitPartitions(
+            info -> failed.contains(info.partitionIndex()) == (info.leaderId() != 2));
+        cluster.awaitPartitions(
+            info -> failed.contains(info.partitionIndex()) == (info.isrNodes().size() == 2));
         cluster.stop(2);
         disk.heal();
         sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
         startOn(cluster, disk);
-        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        cluster.awaitIsrSize(3);
         ThreeBrokerTestCluster.produce(producer, sent, acked);
       }
       cluster.assertTopicContains(acked);
@@ -192,8 +198,9 @@ class ThreeBrokerFaultsTest {
       cluster.stop(1);
       sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
       cluster.start(1);
-      ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+      cluster.awaitIsrSize(3);
       admin.createTopics(List.of(new NewTopic("u", 1, (short) 3))).all().get();
+      cluster.everyBroker().awaitTopic("u");
       assertEquals(Set.of("t", "u"), admin.listTopics().names().get());
       ThreeBrokerTestCluster.produce(producer, sent, acked);
       cluster.assertTopicContains(acked);

@@ -79,7 +79,7 @@ class ThreeBrokerReplicationTest {
         cluster.stop(id);
         sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
         cluster.start(id);
-        ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+        cluster.awaitIsrSize(3);
       }
       sent = ThreeBrokerTestCluster.produce(producer, sent, acked);
       assertEquals(sent, acked.size());
@@ -111,7 +111,7 @@ class ThreeBrokerReplicationTest {
             .get();
         next = ThreeBrokerTestCluster.produce(producer, next, acked);
       }
-      ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+      cluster.awaitIsrSize(3);
     }
     cluster.assertTopicContains(acked);
   }
@@ -139,9 +139,7 @@ class ThreeBrokerReplicationTest {
     for (int id : List.of(2, 1, 0)) {
       cluster.start(id);
     }
-    try (Admin admin = cluster.admin()) {
-      ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
-    }
+    cluster.awaitIsrSize(3);
     cluster.assertTopicContains(acked);
   }
 
@@ -157,7 +155,7 @@ class ThreeBrokerReplicationTest {
       } // Close the producer first, or it would auto-create the topic again.
       cluster.stop(2);
       admin.deleteTopics(List.of("t")).all().get();
-      Await.strictly(() -> admin.listTopics().names().get().isEmpty());
+      cluster.everyBroker().awaitNoTopic("t");
       cluster.start(2);
       // Retry the creation until the old topic's last replica is deleted. The new topic must not
       // contain any of the old topic's records.
@@ -171,7 +169,7 @@ class ThreeBrokerReplicationTest {
               return false;
             }
           });
-      ThreeBrokerTestCluster.awaitIsrSize(admin, size -> size == 3);
+      cluster.awaitIsrSize(3);
       try (KafkaProducer<Integer, Integer> producer = cluster.producer()) {
         ThreeBrokerTestCluster.produce(producer, 0, acked);
       }

@@ -58,7 +58,7 @@ class ThreeBrokerShareGroupTest {
     ThreeBrokerTestCluster.createTopic(admin, OFFSETS_TOPIC, 0);
     ThreeBrokerTestCluster.createTopic(admin, STATE_TOPIC, 1);
     ThreeBrokerTestCluster.createTopic(admin, "t", 0, 1, 2);
-    ThreeBrokerTestCluster.awaitFullIsr(admin, OFFSETS_TOPIC, STATE_TOPIC, "t");
+    cluster.awaitFullIsr(OFFSETS_TOPIC, STATE_TOPIC, "t");
     write();
     admin.alterShareGroupOffsets(GROUP, forAllPartitions(0)).all().get();
   }
@@ -80,7 +80,7 @@ class ThreeBrokerShareGroupTest {
         write();
         readAll(member);
         cluster.start(id);
-        ThreeBrokerTestCluster.awaitFullIsr(admin, OFFSETS_TOPIC, STATE_TOPIC, "t");
+        cluster.awaitFullIsr(OFFSETS_TOPIC, STATE_TOPIC, "t");
       }
     }
     assertEquals(written, delivered);

@@ -11,6 +11,7 @@ import io.castellan.server.metrics.prometheus.PrometheusSample;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,11 +25,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -40,8 +39,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
 import org.apache.kafka.common.serialization.IntegerSerializer;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +70,10 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
     zooKeeper = new EmbeddedApacheZooKeeper(Files.createDirectory(dir.resolve("zk")));
     for (int id = 0; id < 3; id++) {
       start(id);
+    }
+    // Not everyBroker(), because the listeners may require a login.
+    for (KafkaBroker broker : brokers.values()) {
+      Await.strictly("three brokers", () -> broker.logCluster().liveBrokers().size() == 3);
     }
   }
 
@@ -137,6 +139,15 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
         .sum();
   }
 
+  /** Returns the barrier for the brokers that are running. */
+  EveryBroker everyBroker() {
+    return EveryBroker.of(brokers.keySet().stream().map(this::port).toList());
+  }
+
+  int port(int id) {
+    return broker(id).address(0).getPort();
+  }
+
   Admin admin() {
     return Admin.create(Map.of("bootstrap.servers", bootstrap()));
   }
@@ -171,19 +182,14 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
     return end;
   }
 
-  /** Waits until the ISR size of every partition matches the predicate. */
-  static void awaitIsrSize(Admin admin, IntPredicate size) {
-    awaitPartitions(admin, partition -> size.test(partition.isr().size()));
+  void awaitIsrSize(int size) {
+    awaitPartitions(partition -> partition.isrNodes().size() == size);
   }
 
-  /** Waits until every partition matches the predicate. */
-  static void awaitPartitions(Admin admin, Predicate<TopicPartitionInfo> expected) {
-    Await.strictly(
-        "the state of the partitions",
-        () ->
-            admin.describeTopics(List.of("t")).allTopicNames().get().values().stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .allMatch(expected));
+  /** Waits until every broker reports that every partition matches the predicate. */
+  void awaitPartitions(Predicate<MetadataResponsePartition> expected) {
+    everyBroker()
+        .awaitPartitions("t", "the expected state", all -> all.stream().allMatch(expected));
   }
 
   /**
@@ -194,25 +200,12 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
     for (int leader : leaders) {
       replicas.put(replicas.size(), List.of(leader, (leader + 1) % 3, (leader + 2) % 3));
     }
-    Await.strictly(() -> admin.describeCluster().nodes().get().size() == 3);
     admin.createTopics(List.of(new NewTopic(topic, replicas))).all().get();
   }
 
   /** Waits until every partition of the topics has all three brokers in its ISR. */
-  static void awaitFullIsr(Admin admin, String... topics) throws Exception {
-    Await.strictly(
-        () -> {
-          try {
-            return admin.describeTopics(List.of(topics)).allTopicNames().get().values().stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .allMatch(partition -> partition.isr().size() == 3);
-          } catch (ExecutionException e) {
-            if (e.getCause() instanceof UnknownTopicOrPartitionException) {
-              return false; // the broker has not received the topic's metadata yet
-            }
-            throw e;
-          }
-        });
+  void awaitFullIsr(String... topics) {
+    List.of(topics).forEach(everyBroker()::awaitInSync);
   }
 
   /** Asserts that the topic contains exactly these values, each once and in order. */

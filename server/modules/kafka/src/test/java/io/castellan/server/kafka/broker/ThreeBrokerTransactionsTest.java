@@ -57,7 +57,7 @@ class ThreeBrokerTransactionsTest {
               new KafkaConsumer<>(settings, new IntegerDeserializer(), new IntegerDeserializer())) {
         producer.initTransactions();
         for (int id = 0; id < 3; id++) {
-          ThreeBrokerTestCluster.awaitFullIsr(admin, OFFSETS, STATE, "t");
+          cluster.awaitFullIsr(OFFSETS, STATE, "t");
           OffsetAndMetadata kept = begin(producer, consumer.groupMetadata(), committed);
           cluster.stop(id);
           next = ThreeBrokerTestCluster.produce(producer, next, committed);
