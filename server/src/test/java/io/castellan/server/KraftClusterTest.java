@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftMetaProperties;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,6 +77,7 @@ class KraftClusterTest {
 
   @Test
   @Tag("slow")
+  @RealTimers
   void threeNodesLoseNoAcknowledgedRecordWhenTheQuorumLeaderIsKilled() throws Exception {
     // These three node ids have the same low 8 bits. They would collide if used as ZooKeeper server
     // ids, because a session id holds only those 8 bits of the server id.

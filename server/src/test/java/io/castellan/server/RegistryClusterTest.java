@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.RealTimers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The schema registry on the nodes of a KRaft cluster. */
 @Tag("slow")
+@RealTimers
 class RegistryClusterTest {
   @TempDir Path directory;
 

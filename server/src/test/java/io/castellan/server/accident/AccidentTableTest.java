@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * log in {@code target/accidents}.
  */
 @Tag("slow")
+@RealTimers
 class AccidentTableTest {
   private static final List<String> QUICK =
       List.of(

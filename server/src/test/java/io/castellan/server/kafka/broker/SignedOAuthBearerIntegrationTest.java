@@ -12,6 +12,7 @@ import io.castellan.server.kafka.handler.security.SaslAuthenticateHandler;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -196,6 +197,7 @@ class SignedOAuthBearerIntegrationTest {
 
   @Test
   @Tag("slow")
+  @RealTimers
   void replicationContinuesAcrossTokenExpiryAndKeyRotation() throws Exception {
     provider.setTokenLifetimeSeconds("broker", 3);
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, brokerConfig())) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.zk.store.QuorumPeerStorage;
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ class DataDirFromOtherEnsembleTest {
    */
   @Test
   @Tag("slow")
+  @RealTimers
   void serverWithAnotherEnsemblesNewerDataShutsDown() throws Exception {
     createForeignData(3, 1);
     try (TestEnsemble ensemble =
@@ -95,6 +97,7 @@ class DataDirFromOtherEnsembleTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   @Tag("slow")
+  @RealTimers
   void emptyMajorityYieldsToTheServerWithTheData(int epochs) throws Exception {
     createForeignData(epochs, 2);
     try (TestEnsemble ensemble = emptyMajority()) {
@@ -108,6 +111,7 @@ class DataDirFromOtherEnsembleTest {
 
   @Test
   @Tag("slow")
+  @RealTimers
   void emptyMajorityWithSlowDisksYieldsToo() throws Exception {
     createForeignData(1, 2);
     CompletableFuture<Void> disks = new CompletableFuture<>();
@@ -131,6 +135,7 @@ class DataDirFromOtherEnsembleTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 8})
   @Tag("slow")
+  @RealTimers
   void treeThatAnEmptyMajorityReplacedIsRestoredAsTheLogSays(int writes) throws Exception {
     createForeignData(1, 4);
     try (TestEnsemble ensemble = emptyMajority();

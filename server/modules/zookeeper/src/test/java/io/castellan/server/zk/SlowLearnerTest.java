@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
@@ -31,6 +32,7 @@ class SlowLearnerTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   @Tag("slow")
+  @RealTimers
   void slowSyncCompletesDespiteExceedingInitAndSyncLimits(boolean forceSnapshotSync)
       throws Exception {
     TestEnsemble unconfigured = new TestEnsemble(directory, 3, 0);
@@ -73,6 +75,7 @@ class SlowLearnerTest {
    */
   @Test
   @Tag("slow")
+  @RealTimers
   void leaderStopsWaitingForLearnerThatHangsAfterNewLeader() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 2, 0);
         ScriptedZabFollower follower = new ScriptedZabFollower(ensemble, 1, 2)) {

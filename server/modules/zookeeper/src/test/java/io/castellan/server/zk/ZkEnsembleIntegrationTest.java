@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.jute.JuteWriter;
@@ -191,6 +192,7 @@ class ZkEnsembleIntegrationTest {
   /** Simulates a connection dropped by a firewall, where neither side sees it close. */
   @Test
   @Tag("slow")
+  @RealTimers
   void closesAbandonedConnectionAfterSessionMovesToAnotherServer() throws Exception {
     createEnsemble(2, 0).startAll();
     ensemble.awaitLeader();

@@ -9,6 +9,7 @@ import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import io.castellan.testing.EveryBroker;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,6 +31,7 @@ class ThreeBrokerFaultsTest {
   @TempDir Path dir;
 
   @Test
+  @RealTimers
   void followerWithHungDiskLeavesAndRejoinsIsr() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster =
@@ -104,6 +106,7 @@ class ThreeBrokerFaultsTest {
   }
 
   @Test
+  @RealTimers
   void followerWithFullDiskLeavesIsrAndRejoinsWhenSpaceIsFreed() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster =
