@@ -73,6 +73,7 @@ class CastellanTest {
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
             "-Djdk.net.hosts.file=" + hosts,
             "-cp",
             System.getProperty("java.class.path"),
@@ -224,7 +225,7 @@ class CastellanTest {
             directory.resolve("zoo.cfg"), "clientPort=0\ndataDir=%s\n".formatted(directory));
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.add("-XX:TieredStopAtLevel=1");
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     command.addAll(List.of(options));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(Castellan.class.getName(), "run", "--zoo-cfg", zooCfg.toString()));
@@ -398,6 +399,7 @@ class CastellanTest {
     command.addAll(
         List.of(
             "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
             "-Xlog:class+load:file=" + directory.resolve("classes") + ":none",
             "-cp",
             classPath,

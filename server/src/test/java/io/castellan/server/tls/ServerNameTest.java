@@ -36,6 +36,7 @@ class ServerNameTest {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 FLAG,
                 "-cp",
                 System.getProperty("java.class.path"),

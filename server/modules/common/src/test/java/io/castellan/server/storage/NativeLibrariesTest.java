@@ -87,6 +87,7 @@ class NativeLibrariesTest {
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-Djava.io.tmpdir=" + Files.createFile(root.resolve("file")).resolve("tmp"),
                 "-cp",
                 System.getProperty("java.class.path"),

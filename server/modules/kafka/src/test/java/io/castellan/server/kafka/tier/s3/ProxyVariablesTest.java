@@ -31,6 +31,7 @@ class ProxyVariablesTest {
           new ProcessBuilder(
               System.getProperty("java.home") + "/bin/java",
               "-XX:TieredStopAtLevel=1",
+              "-XX:+UseSerialGC",
               "-Djdk.net.hosts.file=" + hosts,
               "-Duser.home=" + directory,
               "-cp",
