@@ -9,8 +9,10 @@ import static io.castellan.compat.harness.ApacheCliTool.PRODUCER_PERF;
 import static io.castellan.compat.harness.ApacheCliTool.TOPICS;
 
 import io.castellan.compat.harness.MetadataMode;
+import io.castellan.testing.EveryBroker;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.config.ConfigResource;
 
 /**
  * Runs one Kafka release's command-line tools against a single broker, with valid and invalid
@@ -23,9 +25,11 @@ final class BasicKafkaCliTestCases {
   private final KafkaCliTranscriptRecorder recorder;
   private final String brokerOption;
   private final String prefix;
+  private final EveryBroker broker;
 
   private BasicKafkaCliTestCases(KafkaCliTranscriptRecorder recorder) {
     this.recorder = recorder;
+    broker = EveryBroker.of(recorder.bootstrap());
     // Pass --broker-list to the console producer and GetOffsetShell of releases before 3.0, and
     // --bootstrap-server to later ones.
     brokerOption = recorder.release().isAtLeast(3, 0) ? "--bootstrap-server" : "--broker-list";
@@ -53,6 +57,7 @@ final class BasicKafkaCliTestCases {
     String topic = prefix + "-managed";
     recorder.run(
         TOPICS, "--create --topic " + topic + " --partitions 2 --config retention.ms=3600000");
+    broker.awaitTopic(topic);
     recorder.run(TOPICS, "--create --topic " + topic);
     recorder.run(TOPICS, "--create --if-not-exists --topic " + topic);
     recorder.run(TOPICS, "--create --topic " + topic + "2 --replication-factor 3 --partitions 1");
@@ -60,6 +65,7 @@ final class BasicKafkaCliTestCases {
     recorder.run(TOPICS, "--create --topic " + topic + "3 --config no.such.key=1");
     recorder.run(TOPICS, "--describe --topic " + topic);
     recorder.run(TOPICS, "--alter --topic " + topic + " --partitions 4");
+    awaitPartitions(topic, 4);
     recorder.run(TOPICS, "--alter --topic " + topic + " --partitions 1");
     recorder.run(TOPICS, "--describe --topic " + topic);
     recorder.run(TOPICS, "--describe --topic " + prefix + "-missing");
@@ -74,24 +80,29 @@ final class BasicKafkaCliTestCases {
     String topic = prefix + "-on-zookeeper";
     recorder.runOnZooKeeper(
         TOPICS, "--create --topic " + topic + " --partitions 2 --replication-factor 1");
+    broker.awaitTopic(topic);
     recorder.runOnZooKeeper(
         TOPICS, "--create --topic " + topic + " --partitions 2 --replication-factor 1");
     recorder.runOnZooKeeper(TOPICS, "--describe --topic " + topic);
     recorder.runOnZooKeeper(TOPICS, "--alter --topic " + topic + " --partitions 3");
+    awaitPartitions(topic, 3);
     recorder.produce(List.of("one", "two"), brokerOption, "--topic " + topic);
     recorder.run(
         CONSOLE_CONSUMER,
         "--topic " + topic + " --from-beginning --max-messages 2 --timeout-ms 20000");
     String entity = "--entity-type topics --entity-name " + topic;
     recorder.runOnZooKeeper(CONFIGS, entity + " --alter --add-config retention.ms=7200000");
+    awaitConfig(topic, "retention.ms", "7200000");
     recorder.runOnZooKeeper(CONFIGS, entity + " --describe");
     recorder.run(TOPICS, "--describe --topic " + topic);
     recorder.runOnZooKeeper(TOPICS, "--delete --topic " + topic);
+    broker.awaitNoTopic(topic);
   }
 
   private void produceAndConsumeEveryCodec() {
     String topic = prefix + "-records";
     recorder.run(TOPICS, "--create --topic " + topic + " --partitions 1");
+    broker.awaitTopic(topic);
     for (String codec : CODECS) {
       List<String> lines =
           IntStream.range(0, 20)
@@ -121,6 +132,15 @@ final class BasicKafkaCliTestCases {
     recorder.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -1");
     recorder.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time -2");
     recorder.runWith(brokerOption, GET_OFFSETS, "--topic " + topic + " --time 1");
+  }
+
+  private void awaitPartitions(String topic, int count) {
+    broker.awaitPartitions(topic, count + " partitions", all -> all.size() == count);
+    broker.awaitTopic(topic);
+  }
+
+  private void awaitConfig(String topic, String key, String value) {
+    broker.awaitConfig(new ConfigResource(ConfigResource.Type.TOPIC, topic), key, value);
   }
 
   private boolean hasHeaders() {
@@ -161,9 +181,11 @@ final class BasicKafkaCliTestCases {
     recorder.run(
         CONFIGS,
         entity + " --alter --add-config max.message.bytes=2000000,cleanup.policy=[compact,delete]");
+    awaitConfig(prefix + "-records", "max.message.bytes", "2000000");
     recorder.run(CONFIGS, entity + " --describe");
     recorder.run(CONFIGS, entity + " --alter --add-config max.message.bytes=lots");
     recorder.run(CONFIGS, entity + " --alter --delete-config max.message.bytes");
+    awaitConfig(prefix + "-records", "max.message.bytes", "1048588");
     recorder.run(CONFIGS, entity + " --describe");
     recorder.run(CONFIGS, "--entity-type topics --entity-name " + prefix + "-missing --describe");
   }
@@ -181,6 +203,7 @@ final class BasicKafkaCliTestCases {
 
   private void deleteTopics() {
     recorder.run(TOPICS, "--delete --topic " + prefix + "-managed");
+    broker.awaitNoTopic(prefix + "-managed");
     recorder.run(TOPICS, "--delete --topic " + prefix + "-missing");
     recorder.list(TOPICS, prefix);
   }

@@ -17,7 +17,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.testing.Await;
-import io.castellan.testing.KafkaRequests;
+import io.castellan.testing.EveryBroker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -306,7 +306,10 @@ final class ControllerTestCases {
                     .entities()
                     .get()
                     .entrySet()
-                    .stream()));
+                    .stream()
+                    .map(
+                        quota ->
+                            new TreeMap<>(quota.getKey().entries()) + "=" + quota.getValue())));
   }
 
   private void users() throws Exception {
@@ -539,22 +542,15 @@ final class ControllerTestCases {
               List.of(new UserScramCredentialUpsertion("barrier", credential, "x")))
           .all()
           .get();
-      for (Node broker : admin.describeCluster().nodes().get()) {
-        Await.until(
-            broker + " to apply a change",
-            TIMEOUT,
-            () ->
-                KafkaRequests.send(
-                        broker.port(),
-                        new DescribeUserScramCredentialsRequestData(),
-                        0,
-                        DescribeUserScramCredentialsResponseData.class,
-                        TIMEOUT)
-                    .results()
-                    .stream()
-                    .flatMap(result -> result.credentialInfos().stream())
-                    .anyMatch(info -> info.iterations() == iterations));
-      }
+      EveryBroker.of(admin.describeCluster().nodes().get().stream().map(Node::port).toList())
+          .await(
+              iterations + " iterations",
+              new DescribeUserScramCredentialsRequestData(),
+              DescribeUserScramCredentialsResponseData.class,
+              response ->
+                  response.results().stream()
+                      .flatMap(result -> result.credentialInfos().stream())
+                      .anyMatch(info -> info.iterations() == iterations));
     }
   }
 

@@ -31,7 +31,7 @@ final class KafkaCliTranscriptRecorder {
   private static final Pattern MEMBER_ID =
       Pattern.compile("(?<=\\s|^)[A-Za-z0-9_][A-Za-z0-9_-]{21}(?=\\s|$)");
   private static final Pattern DIRECTORY = Pattern.compile("/[^\\s\"]*/(?=[^\\s\"/])");
-  private static final Pattern NUMBER = Pattern.compile("-?\\d[\\d.,:]*( \\d[\\d.:]*)?");
+  private static final Pattern NUMBER = Pattern.compile("-?\\d+([-.,: ]\\d+)*");
 
   /**
    * Matches the eligible leader replica (ELR) columns in the kafka-topics output. They are empty if

@@ -6,11 +6,11 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
-import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.util.Arrays;
@@ -33,11 +33,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 // the static fields are never null in a test, because the @BeforeAll method sets them
 @SuppressWarnings("NullAway")
 class KafkaResponseFieldsParityTest {
-  private static final List<String> BROKER_CONFIG = List.of("group.max.size=3");
+  private static final List<String> BROKER_CONFIG =
+      List.of("group.max.size=3", "transaction.state.log.num.partitions=1");
 
   /**
    * The highest version of any group API. The test runs one round of group requests per version,
-   * from 0 up to this one. The default build runs only versions 0, 5 and 10.
+   * from 0 up to this one.
    */
   private static final int ROUNDS = 10;
 
@@ -48,11 +49,18 @@ class KafkaResponseFieldsParityTest {
   @BeforeAll
   static void start() throws IOException {
     workspace = new TempServerDirectories("fields");
-    apache =
-        SingleBrokerClusterProcesses.apache(
-            ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), BROKER_CONFIG);
+
     castellan =
         SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), BROKER_CONFIG);
+  }
+
+  private static SingleBrokerClusterProcesses apache() {
+    if (apache == null) {
+      apache =
+          SingleBrokerClusterProcesses.apache(
+              ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), BROKER_CONFIG);
+    }
+    return apache;
   }
 
   @AfterAll
@@ -66,33 +74,45 @@ class KafkaResponseFieldsParityTest {
 
   @Test
   void produceAndFetchResponsesMatchApacheKafka39() throws Exception {
-    CliTranscriptAssertions.assertEqual(
-        "? ",
-        runProduceAndFetch(apache, 0, 11, 0, 17),
-        runProduceAndFetch(castellan, 0, 11, 0, 17));
+    assertMatch("produce-fetch", servers -> runProduceAndFetch(servers, 0, 11, 0, 17));
   }
 
   @Test
   void groupResponsesMatchApacheKafka39() throws Exception {
-    Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
-    CliTranscriptAssertions.assertEqual(
-        "? ",
-        runGroupScenarios(apache, supported, true),
-        runGroupScenarios(castellan, supported, true));
+    assertMatch("group", servers -> runGroupScenarios(servers, apacheVersions(), true));
   }
 
   @Test
   void listOffsetsDeleteRecordsAndOtherLogResponsesMatchApacheKafka39() throws Exception {
-    Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
-    CliTranscriptAssertions.assertEqual(
-        "? ", runLogScenarios(apache, supported), runLogScenarios(castellan, supported));
+    assertMatch("log", servers -> runLogScenarios(servers, apacheVersions()));
   }
 
   @Test
   void describeConfigsResponsesMatchApacheKafka39() throws Exception {
-    Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(apache);
-    CliTranscriptAssertions.assertEqual(
-        "? ", runConfigScenarios(apache, supported), runConfigScenarios(castellan, supported));
+    assertMatch("config", servers -> runConfigScenarios(servers, apacheVersions()));
+  }
+
+  private interface Scenario {
+    String run(SingleBrokerClusterProcesses servers) throws Exception;
+  }
+
+  private static void assertMatch(String name, Scenario scenario) throws Exception {
+    Recordings.assertMatch(
+        "kafka/" + name + "-responses-3.9.2",
+        "? ",
+        () -> abbreviate(scenario.run(apache())),
+        () -> abbreviate(scenario.run(castellan)));
+  }
+
+  /** Leaves out the records' class names, and the fields that have their most common value. */
+  private static String abbreviate(String transcript) {
+    return transcript
+        .replaceAll("\\b[A-Z]\\w+\\[", "[")
+        .replaceAll("(throttleTimeMs=0|oldStyleOffsets=\\[]|timestamp=-1), ", "");
+  }
+
+  private static Map<ApiKey, ApiVersions.Response.ApiVersion> apacheVersions() throws Exception {
+    return parseVersions(Recordings.lines("kafka/api-versions-3.9.2", () -> versions(apache())));
   }
 
   /**
@@ -110,7 +130,7 @@ class KafkaResponseFieldsParityTest {
                 JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
         SingleBrokerClusterProcesses fresh =
             SingleBrokerClusterProcesses.castellan(newest.directory("castellan"), List.of())) {
-      Map<ApiKey, ApiVersions.Response.ApiVersion> supported = versions(kraft);
+      Map<ApiKey, ApiVersions.Response.ApiVersion> supported = parseVersions(versions(kraft));
       assertAll(
           () ->
               CliTranscriptAssertions.assertEqual(
@@ -181,7 +201,7 @@ class KafkaResponseFieldsParityTest {
       throws IOException {
     try (ClassicGroupRequestTestCases scenarios =
         new ClassicGroupRequestTestCases(servers.kafkaPort(), groupMaxSizeIsThree)) {
-      for (int round = 0; round <= ROUNDS; round += CompatibilityMatrix.isFull() ? 1 : 5) {
+      for (int round = 0; round <= ROUNDS; round++) {
         scenarios.runRound(round, nearestVersion(round, supported));
       }
       return scenarios.transcript();
@@ -224,21 +244,31 @@ class KafkaResponseFieldsParityTest {
     }
   }
 
-  /** Returns the API versions that a broker supports. */
-  private static Map<ApiKey, ApiVersions.Response.ApiVersion> versions(
-      SingleBrokerClusterProcesses servers) throws IOException {
+  /** Returns a line for each API of a broker, with its key and its lowest and highest version. */
+  private static List<String> versions(SingleBrokerClusterProcesses servers) throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
-      Map<ApiKey, ApiVersions.Response.ApiVersion> supported = new HashMap<>();
-      connection
+      return connection
           .sendAndReceive(
               ApiKey.API_VERSIONS,
               0,
               new ApiVersions.Request("", "", null, -1),
               ApiVersions.Response.class)
           .apiKeys()
-          .forEach(api -> supported.put(ApiKey.forId(api.apiKey()), api));
-      return supported;
+          .stream()
+          .map(api -> api.apiKey() + " " + api.minVersion() + " " + api.maxVersion())
+          .toList();
     }
+  }
+
+  private static Map<ApiKey, ApiVersions.Response.ApiVersion> parseVersions(List<String> lines) {
+    Map<ApiKey, ApiVersions.Response.ApiVersion> supported = new HashMap<>();
+    for (String line : lines) {
+      List<Short> fields = Arrays.stream(line.split(" ")).map(Short::valueOf).toList();
+      supported.put(
+          ApiKey.forId(fields.get(0)),
+          new ApiVersions.Response.ApiVersion(fields.get(0), fields.get(1), fields.get(2)));
+    }
+    return supported;
   }
 
   private static ToIntFunction<ApiKey> nearestVersion(

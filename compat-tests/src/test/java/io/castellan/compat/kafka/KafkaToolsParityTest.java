@@ -27,20 +27,18 @@ class KafkaToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("tools");
   private static final Map<String, SingleBrokerClusterProcesses> SERVERS = new HashMap<>();
 
-  private static SingleBrokerClusterProcesses startApache(Path directory, List<String> config) {
-    // The default build compares against Apache Kafka 3.4.1, and a build with castellan.matrix=full
-    // against 3.9.2, so that both releases are covered.
-    ApacheRelease apacheRelease =
-        CompatibilityMatrix.isFull() ? ApacheRelease.KAFKA_3_9_2 : ApacheRelease.KAFKA_3_4_1;
+  private static List<ApacheRelease> originals() {
     if (MetadataMode.isKraft()) {
       // The controller's defaults and error messages are those of this release.
-      apacheRelease = ApacheRelease.KAFKA_4_4_0;
+      return List.of(ApacheRelease.KAFKA_4_4_0);
     }
-    return SingleBrokerClusterProcesses.apache(apacheRelease, directory, config);
+    return CompatibilityMatrix.isFull()
+        ? List.of(ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2)
+        : List.of(ApacheRelease.KAFKA_3_4_1);
   }
 
   @AfterAll
-  static void stopBoth() {
+  static void stopServers() {
     SERVERS.values().forEach(SingleBrokerClusterProcesses::close);
     WORKSPACE.close();
   }
@@ -49,11 +47,18 @@ class KafkaToolsParityTest {
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafka")
   void toolOutputMatchesApacheKafka(ApacheRelease release) throws Exception {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
-      Recordings.assertMatch(
-          "tools of " + release,
-          "$ ",
-          () -> transcript(tools, "apache", KafkaToolsParityTest::startApache),
-          () -> transcript(tools, "castellan", SingleBrokerClusterProcesses::castellan));
+      String castellan = transcript(tools, "castellan", SingleBrokerClusterProcesses::castellan);
+      for (ApacheRelease original : originals()) {
+        Recordings.assertMatch(
+            "kafka/tools-" + release.version() + "-on-" + original.version(),
+            "$ ",
+            () ->
+                transcript(
+                    tools,
+                    original.id(),
+                    (path, config) -> SingleBrokerClusterProcesses.apache(original, path, config)),
+            () -> castellan);
+      }
     }
   }
 

@@ -1,6 +1,5 @@
 package io.castellan.compat.kafka;
 
-import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,14 +10,13 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
-import io.castellan.testing.FullMatrix;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +25,14 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,20 +40,15 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests that Castellan brokers write the same znodes, keys and values as Apache Kafka 3.9.2. Tools
  * such as CMAK, Burrow and EFAK depend on this, because they read ZooKeeper directly.
- *
- * <p>The expected znodes are stored in a resource file next to this class. With {@code
- * castellan.matrix=full}, the test also checks that file against real Apache brokers, and writes
- * their znodes to a file of the same name in {@code target}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @ZooKeeperOnly
 class KafkaZnodeLayoutParityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_9_2;
-  private static final String RECORDING_FILE = "znodes-3.9.2.txt";
+
   private static final List<String> BROKER_CONFIG =
       List.of(
-          "zookeeper.session.timeout.ms=6000",
           "auto.leader.rebalance.enable=false",
           "controlled.shutdown.retry.backoff.ms=500",
           "offsets.topic.num.partitions=1");
@@ -71,7 +72,10 @@ class KafkaZnodeLayoutParityTest {
 
   @Test
   void castellanWritesSameZnodesAsApacheKafka(@TempDir Path directory) throws Exception {
-    List<String> differences = differences(recorded(), dumpZnodes(directory, false));
+    List<String> apache =
+        Recordings.lines("kafka/znodes-3.9.2", () -> dumpZnodes(directory.resolve("apache"), true));
+    List<String> differences =
+        differences(apache, dumpZnodes(directory.resolve("castellan"), false));
     List<Pattern> intended = INTENDED_DIFFERENCES.keySet().stream().map(Pattern::compile).toList();
     assertEquals(
         "",
@@ -82,30 +86,6 @@ class KafkaZnodeLayoutParityTest {
       assertTrue(
           differences.stream().anyMatch(line -> pattern.matcher(line).matches()),
           () -> "this intended difference no longer occurs: " + pattern);
-    }
-  }
-
-  @Test
-  @FullMatrix
-  void apacheKafkaWritesExpectedZnodes(@TempDir Path directory) throws Exception {
-    List<String> apache = dumpZnodes(directory, true);
-    Files.write(Path.of("target", RECORDING_FILE), apache);
-    assertEquals(inEitherOrder(recorded()), inEitherOrder(apache));
-  }
-
-  /** The two brokers clear their throttles concurrently, so these two notifications may swap. */
-  private static String inEitherOrder(List<String> lines) {
-    return lines.stream()
-        .map(line -> line.replace("config_change_0000000010", "config_change_0000000009"))
-        .sorted()
-        .collect(Collectors.joining("\n"));
-  }
-
-  private static List<String> recorded() throws IOException {
-    try (InputStream in = KafkaZnodeLayoutParityTest.class.getResourceAsStream(RECORDING_FILE)) {
-      return new String(requireNonNull(in, RECORDING_FILE).readAllBytes(), StandardCharsets.UTF_8)
-          .lines()
-          .toList();
     }
   }
 
@@ -120,25 +100,30 @@ class KafkaZnodeLayoutParityTest {
         .toList();
   }
 
-  private static List<String> dumpZnodes(Path directory, boolean apache) throws IOException {
+  private static List<String> dumpZnodes(Path directory, boolean apache) throws Exception {
     int port = FreePorts.free();
     String connect = "127.0.0.1:" + port;
     try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
+            CastellanProcessLauncher.zooKeeper(Files.createDirectory(directory), port);
         MixedApacheCastellanKafkaCluster cluster =
             new MixedApacheCastellanKafkaCluster(
                 directory, connect, BROKER_CONFIG, APACHE_RELEASE);
         ApacheCliToolRunner reader = ApacheCliToolRunner.withTestClients(APACHE_RELEASE)) {
       start(cluster, 0, apache);
       start(cluster, 1, apache);
-      runWorkload(cluster, apache);
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()))) {
+        runWorkload(cluster, admin, apache);
+      }
       CliToolResult dump =
           reader.run(ZnodeTreePrinter.class.getName(), List.of(connect), List.of(), false);
       assertEquals(0, dump.exitCode(), dump::toString);
       cluster.broker(1).stop();
       cluster.broker(0).stop();
       zooKeeper.stop();
-      return NormalizedZnodeDump.lines(dump.lines());
+      // The tool clears both brokers' throttles at once, so their notifications come in any order.
+      return NormalizedZnodeDump.lines(dump.lines()).stream()
+          .map(line -> line.replaceFirst("((09|10) /entity_path = brokers/)[01]", "$1either"))
+          .toList();
     }
   }
 
@@ -154,23 +139,20 @@ class KafkaZnodeLayoutParityTest {
    * Performs every Kafka operation that makes the brokers write to ZooKeeper, except those that
    * need an authorizer.
    */
-  private static void runWorkload(MixedApacheCastellanKafkaCluster cluster, boolean apache)
-      throws IOException {
-    for (String topic : List.of("kept", "moved", "gone")) {
-      cluster.run(
-          0,
-          ApacheCliTool.TOPICS,
-          "--create --config retention.ms=3600000 --replica-assignment 0:1,1:0 --topic " + topic);
+  private static void runWorkload(
+      MixedApacheCastellanKafkaCluster cluster, Admin admin, boolean apache) throws Exception {
+    EveryBroker brokers = EveryBroker.of(cluster.bootstrap());
+    brokers.awaitBrokers(2);
+    for (String name : List.of("kept", "moved", "gone")) {
+      NewTopic topic = new NewTopic(name, Map.of(0, List.of(0, 1), 1, List.of(1, 0)));
+      admin.createTopics(List.of(topic.configs(Map.of("retention.ms", "3600000")))).all().get();
     }
-    cluster.run(
-        0,
-        ApacheCliTool.TOPICS,
-        "--alter --partitions 3 --replica-assignment 0:1,1:0,1:0 --topic kept");
-    cluster.run(1, ApacheCliTool.CONSOLE_PRODUCER, List.of("one", "two"), "--topic kept");
-    cluster.run(
-        1,
-        ApacheCliTool.CONSOLE_CONSUMER,
-        "--topic kept --group g --from-beginning --timeout-ms 20000 --max-messages 2");
+    admin
+        .createPartitions(Map.of("kept", NewPartitions.increaseTo(3, List.of(List.of(1, 0)))))
+        .all()
+        .get();
+    List.of("kept", "moved", "gone").forEach(brokers::awaitTopic);
+    produceAndConsume(cluster.bootstrap());
     for (String entity :
         List.of(
             "--entity-type topics --entity-name kept --add-config max.message.bytes=200000",
@@ -188,19 +170,21 @@ class KafkaZnodeLayoutParityTest {
         0,
         ApacheCliTool.CONFIGS,
         "--alter --entity-type clients --entity-name c* --delete-config request_percentage");
-    reassign(cluster);
+    reassign(cluster, admin);
+
     cluster.broker(1).stop();
     start(cluster, 1, apache);
-    cluster.awaitInSync("kept", 2, 3);
+    List.of("kept", "moved").forEach(brokers::awaitInSync);
     cluster.run(
         0, ApacheCliTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
-    cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic gone");
+    admin.deleteTopics(List.of("gone")).all().get();
     Await.until(
         "the topic to be deleted",
         TIMEOUT,
         () ->
             !ReplicaLogAssertions.hasReplica(cluster.directory(0), "gone-0")
                 && !ReplicaLogAssertions.hasReplica(cluster.directory(1), "gone-0"));
+    brokers.awaitNoTopic("gone");
     cluster.awaitDescribed(
         1,
         "kept",
@@ -211,8 +195,22 @@ class KafkaZnodeLayoutParityTest {
         1, "moved", "Leader: 1 Replicas: 1 Isr: 1", "Leader: 0 Replicas: 0,1 Isr: 0,1");
   }
 
+  private static void produceAndConsume(String bootstrap) throws Exception {
+    Map<String, Object> config =
+        Map.of("bootstrap.servers", bootstrap, "group.id", "g", "auto.offset.reset", "earliest");
+    try (var producer =
+            new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+        var consumer =
+            new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      producer.send(new ProducerRecord<>("kept", "value")).get();
+      consumer.subscribe(List.of("kept"));
+      assertEquals(1, consumer.poll(TIMEOUT).count());
+    }
+  }
+
   /** Reassigns one partition away from a broker and reorders the replicas of another. */
-  private static void reassign(MixedApacheCastellanKafkaCluster cluster) throws IOException {
+  private static void reassign(MixedApacheCastellanKafkaCluster cluster, Admin admin)
+      throws IOException {
     Path file = cluster.directory(0).resolve("plan.json");
     Files.writeString(
         file,
@@ -220,15 +218,11 @@ class KafkaZnodeLayoutParityTest {
             + "{\"topic\":\"moved\",\"partition\":0,\"replicas\":[1]},"
             + "{\"topic\":\"moved\",\"partition\":1,\"replicas\":[0,1]}]}");
     cluster.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
+
     Await.until(
         "the reassignment to complete",
         TIMEOUT,
-        () ->
-            !cluster
-                .run(
-                    0,
-                    ApacheCliTool.REASSIGN_PARTITIONS,
-                    "--verify --reassignment-json-file " + file)
-                .contains("still in progress"));
+        () -> admin.listPartitionReassignments().reassignments().get().isEmpty());
+    cluster.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--verify --reassignment-json-file " + file);
   }
 }

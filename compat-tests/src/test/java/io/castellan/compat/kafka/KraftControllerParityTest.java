@@ -49,7 +49,7 @@ class KraftControllerParityTest {
       KraftServer controller, KraftServer brokers, @TempDir Path directory) throws Exception {
     CompatibilityMatrix.sample(controller == brokers);
     Recordings.assertMatch(
-        "admin requests to " + controller,
+        "kafka/controller-4.4.0",
         "? ",
         () -> onApache(directory),
         () -> transcript(directory, controller, brokers));

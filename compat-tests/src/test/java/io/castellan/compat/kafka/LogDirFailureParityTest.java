@@ -1,26 +1,38 @@
 package io.castellan.compat.kafka;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
-import io.castellan.compat.client.LogDirFailureTestProducer;
-import io.castellan.compat.harness.ApacheCliTool;
-import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Produce;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,33 +45,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class LogDirFailureParityTest {
+  private static final List<String> TOPICS = List.of("one", "two");
+
   static final String EXPECTED_LOG_ERRORS =
       "Log directory is offline|[Pp]artition (is|stays) offline|Cannot serve the partition|A broker"
           + " failed to become leader or follower";
 
   @Test
   void sameTopicsStayAvailableAsOnApacheKafkaWhenLogDirFails(@TempDir Path root) throws Exception {
-    try (ApacheCliToolRunner client =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
-      List<String> expected =
-          runScenario(
-              client,
-              SingleBrokerClusterProcesses::apache,
-              Files.createDirectory(root.resolve("apache")));
-      assertEquals(
-          expected,
-          runScenario(
-              client,
-              SingleBrokerClusterProcesses::castellan,
-              Files.createDirectory(root.resolve("castellan"))));
-      List<String> bothTopicsServed = List.of("written [one, two]", "one: 0 one", "two: 0 two");
-      List<String> oneTopicServed = List.of("written [one]", "one: 0 one");
-      assertEquals(
-          Stream.of(bothTopicsServed, oneTopicServed, oneTopicServed, bothTopicsServed)
-              .flatMap(List::stream)
-              .toList(),
-          expected);
-    }
+    Recordings.assertMatch(
+        "kafka/log-dir-failure-3.4.1",
+        "? ",
+        () -> runScenario(SingleBrokerClusterProcesses::apache, root.resolve("apache")),
+        () -> runScenario(SingleBrokerClusterProcesses::castellan, root.resolve("castellan")));
   }
 
   /**
@@ -91,7 +89,15 @@ class LogDirFailureParityTest {
           castellanIsController
               ? cluster.startApache(1, ApacheRelease.KAFKA_3_4_1, dirs)
               : cluster.startCastellan(1, dirs);
-      cluster.run(0, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:0,1:0");
+      EveryBroker brokers = EveryBroker.of(cluster.bootstrap());
+      brokers.awaitBrokers(2);
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()))) {
+        admin
+            .createTopics(List.of(new NewTopic("t", Map.of(0, List.of(1, 0), 1, List.of(1, 0)))))
+            .all()
+            .get();
+      }
+      brokers.awaitTopic("t");
       produce(cluster);
       controller.expectLogError(EXPECTED_LOG_ERRORS);
       other.expectLogError(EXPECTED_LOG_ERRORS);
@@ -109,61 +115,124 @@ class LogDirFailureParityTest {
           castellanIsController
               ? cluster.startApache(1, ApacheRelease.KAFKA_3_4_1, dirs)
               : cluster.startCastellan(1, dirs);
-      cluster.awaitInSync("t", 2, 2);
+      brokers.awaitInSync("t");
       other.stop();
       controller.stop();
       zooKeeper.stop();
     }
   }
 
-  private static void produce(MixedApacheCastellanKafkaCluster cluster) {
-    cluster.run(
-        0,
-        ApacheCliTool.CONSOLE_PRODUCER,
-        IntStream.range(0, 200).mapToObj(i -> "record " + i).toList(),
-        "--topic t --request-required-acks all --batch-size 100");
+  private static void produce(MixedApacheCastellanKafkaCluster cluster) throws Exception {
+    Map<String, Object> config = Map.of("bootstrap.servers", cluster.bootstrap(), "linger.ms", 0);
+    try (var producer =
+        new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+      for (int i = 0; i < 200; i++) {
+        producer.send(new ProducerRecord<>("t", i % 2, null, "record " + i)).get();
+      }
+    }
   }
 
-  private static List<String> runScenario(
-      ApacheCliToolRunner client,
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start,
-      Path directory)
-      throws IOException {
-    Path a = Files.createDirectory(directory.resolve("a"));
+  private static String runScenario(
+      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start, Path directory)
+      throws Exception {
+    Path a = Files.createDirectories(directory.resolve("a"));
     Path b = Files.createDirectory(directory.resolve("b"));
     List<String> brokerConfig = List.of("log.dirs=" + a + "," + b);
     Path movedAside = directory.resolve("gone");
-    List<String> transcript = new ArrayList<>();
+    StringBuilder transcript = new StringBuilder();
     Path failing;
     try (SingleBrokerClusterProcesses servers = start.apply(directory, brokerConfig)) {
-      transcript.addAll(produceAndConsume(client, servers, 0));
+      for (String topic : TOPICS) {
+        RawProtocolTopicCreator.create(servers.kafkaPort(), topic);
+      }
+      transcript.append("? two directories\n" + produceAndConsume(servers, 0));
       failing = Files.exists(a.resolve("two-0")) ? a : b;
       servers.kafka().expectLogError(EXPECTED_LOG_ERRORS);
       Files.move(failing, movedAside);
-      transcript.addAll(produceAndConsume(client, servers, 1));
+      transcript.append("? one disappears\n" + produceAndConsume(servers, 1));
     }
     Files.writeString(failing, "no directory");
     try (SingleBrokerClusterProcesses servers = start.apply(directory, brokerConfig)) {
       servers.kafka().expectLogError(EXPECTED_LOG_ERRORS);
-      transcript.addAll(produceAndConsume(client, servers, 1));
+      transcript.append("? restart without it\n" + produceAndConsume(servers, 1));
     }
     Files.delete(failing);
     Files.move(movedAside, failing);
     try (SingleBrokerClusterProcesses servers = start.apply(directory, brokerConfig)) {
-      transcript.addAll(produceAndConsume(client, servers, 0));
+      transcript.append("? restart with it\n" + produceAndConsume(servers, 0));
     }
-    return transcript;
+    return transcript.toString();
   }
 
-  private static List<String> produceAndConsume(
-      ApacheCliToolRunner client, SingleBrokerClusterProcesses servers, int failed) {
-    CliToolResult run =
-        client.run(
-            LogDirFailureTestProducer.class.getName(),
-            List.of(servers.bootstrap(), String.valueOf(failed)),
-            List.of(),
-            false);
-    assertEquals(0, run.exitCode(), run::toString);
-    return run.lines();
+  /** Returns what the broker serves once this many of its log directories are offline. */
+  private static String produceAndConsume(SingleBrokerClusterProcesses servers, int failed)
+      throws Exception {
+    Map<String, Object> config =
+        Map.of(
+            "bootstrap.servers",
+            servers.bootstrap(),
+            "fetch.max.wait.ms",
+            10,
+            "auto.offset.reset",
+            "earliest");
+    StringBuilder transcript = new StringBuilder();
+    try (Admin admin = Admin.create(config);
+        var consumer =
+            new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      // The broker detects a failed log directory only when it performs I/O on it.
+      write(servers);
+      Await.until(
+          failed + " offline log directories",
+          () ->
+              offlineLogDirs(admin) == failed
+                  && topicsWithLeader(admin).size() == TOPICS.size() - failed);
+      for (String topic : topicsWithLeader(admin)) {
+        consumer.assign(List.of(new TopicPartition(topic, 0)));
+        var first = consumer.poll(Await.scaledTimeout(60)).iterator().next();
+        transcript.append(topic + ": " + first.offset() + " " + first.value() + "\n");
+      }
+    }
+    return transcript + "written " + write(servers) + "\n";
+  }
+
+  private static long offlineLogDirs(Admin admin) throws Exception {
+    return admin.describeLogDirs(List.of(0)).allDescriptions().get().values().stream()
+        .flatMap(directories -> directories.values().stream())
+        .filter(directory -> directory.error() != null)
+        .count();
+  }
+
+  private static List<String> topicsWithLeader(Admin admin) throws Exception {
+    return admin.describeTopics(TOPICS).allTopicNames().get().values().stream()
+        .filter(
+            topic -> {
+              var leader = topic.partitions().get(0).leader();
+              return leader != null && !leader.isEmpty();
+            })
+        .map(TopicDescription::name)
+        .sorted()
+        .toList();
+  }
+
+  /** Sends a record to each topic, without retries, and returns the topics that accepted it. */
+  private static List<String> write(SingleBrokerClusterProcesses servers) throws IOException {
+    List<String> written = new ArrayList<>();
+    try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
+      for (String topic : TOPICS) {
+        ByteBuf batch = Unpooled.buffer();
+        new RecordBatchBuilder(batch)
+            .append(System.currentTimeMillis(), null, topic.getBytes(StandardCharsets.UTF_8))
+            .finish();
+        Produce.Request request =
+            new SinglePartitionProduceRequestBuilder(null, -1, topic, Uuid.ZERO, 0, batch)
+                .request();
+        Produce.Response response =
+            connection.sendAndReceive(ApiKey.PRODUCE, 7, request, Produce.Response.class);
+        if (response != null && SinglePartitionProduceRequestBuilder.error(response) == 0) {
+          written.add(topic);
+        }
+      }
+    }
+    return written;
   }
 }

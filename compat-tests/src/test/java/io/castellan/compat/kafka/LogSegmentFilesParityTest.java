@@ -1,6 +1,5 @@
 package io.castellan.compat.kafka;
 
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,17 +7,21 @@ import io.castellan.compat.client.LogAdminOperationsScenario;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,70 +30,117 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.management.JMException;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Performs the same log operations on an Apache Kafka broker and a Castellan broker, each with two
- * log directories, and compares the responses, the log files byte for byte, and the MBeans.
+ * log directories, and compares the responses, the log files' digests, and the MBeans.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class LogSegmentFilesParityTest {
   private static final int ATTEMPTS = 3;
+  private static final String MBEANS = "? MBeans\n";
+  private static final Pattern COUNTER =
+      Pattern.compile("(name=LogEndOffset|ReplicasCount).*/Value|MessagesInPerSec,type.*/Count");
 
-  @Test
-  void logOperationsYieldSameResponsesFilesAndMBeansAsApacheKafka(@TempDir Path root)
-      throws Exception {
-    Path apacheDir = root.resolve("apache");
-    Path castellan = Files.createDirectory(root.resolve("castellan"));
+  @ParameterizedTest(name = "retention {0}")
+  @ValueSource(booleans = {false, true})
+  void logOperationsYieldSameResponsesFilesAndMBeansAsApacheKafka(
+      boolean retention, @TempDir Path root) throws Exception {
+    CompatibilityMatrix.sample(!retention);
+    // The client's codec libraries determine the bytes of the batches, so its release is fixed.
     try (ApacheCliToolRunner client = ApacheCliToolRunner.forLongRuns(ApacheRelease.KAFKA_3_9_2)) {
-      Outcome expected = runOnApacheKafka(client, apacheDir);
+      String[] expected =
+          Recordings.text(
+                  retention ? "kafka/log-retention-3.4.1" : "kafka/log-operations-3.4.1",
+                  () -> runOnApacheKafka(client, root.resolve("apache"), retention))
+              .split(Pattern.quote(MBEANS), 2);
+      Map<String, String> apacheBeans = parseMBeans(expected[1]);
       Outcome found =
           runScenario(
               client,
               SingleBrokerClusterProcesses::castellan,
-              castellan,
-              beanValues -> {
-                requireNoExtraMBeans(expected.beans, beanValues);
-                requireEqualCounts(expected.beans, beanValues);
+              root.resolve("castellan"),
+              retention,
+              beans -> {
+                requireNoExtraMBeans(apacheBeans, beans);
+                requireEqualCounts(apacheBeans, beans);
               });
-      assertEquals(expected.responses, found.responses);
-    }
-    SortedMap<String, Path> apacheFiles = files(apacheDir);
-    SortedMap<String, Path> found = files(castellan);
-    assertEquals(apacheFiles.keySet(), found.keySet());
-    assertTrue(apacheFiles.size() > 50, () -> "files: " + apacheFiles.keySet());
-    for (String name : apacheFiles.keySet()) {
-      assertArrayEquals(
-          Files.readAllBytes(apacheFiles.get(name)), Files.readAllBytes(found.get(name)), name);
+      CliTranscriptAssertions.assertEqual("? ", expected[0], found.transcript);
     }
   }
 
-  private record Outcome(List<String> responses, Map<String, String> beans) {}
+  private record Outcome(String transcript, Map<String, String> beans) {}
+
+  /** Lists the counters with their values, and then each set of attributes with its MBeans. */
+  private static String formatMBeans(Map<String, String> beans) {
+    StringBuilder text = new StringBuilder(MBEANS);
+    beans.forEach(
+        (name, value) -> {
+          if (COUNTER.matcher(name).find()) {
+            text.append(name + " is " + number(value) + "\n");
+          }
+        });
+    Map<String, String> attributes = new TreeMap<>();
+    for (String name : normalizedNames(beans)) {
+      int slash = name.lastIndexOf('/');
+      attributes.merge(name.substring(0, slash), " " + name.substring(slash + 1), String::concat);
+    }
+    Map<String, String> groups = new TreeMap<>();
+    attributes.forEach(
+        (bean, names) -> groups.merge(names.strip(), "  " + bean + "\n", String::concat));
+    groups.forEach((names, members) -> text.append(names + "\n" + members));
+    return text.toString();
+  }
+
+  /** Reverses {@link #formatMBeans}. An attribute that is not a counter has an empty value. */
+  private static Map<String, String> parseMBeans(String text) {
+    Map<String, String> beans = new TreeMap<>();
+    List<String> attributes = List.of();
+    for (String line : text.lines().toList()) {
+      String[] counter = line.split(" is ", 2);
+      if (counter.length == 2) {
+        beans.put(counter[0], counter[1]);
+      } else if (line.startsWith(" ")) {
+        attributes.forEach(attribute -> beans.putIfAbsent(line.strip() + "/" + attribute, ""));
+      } else {
+        attributes = List.of(line.split(" "));
+      }
+    }
+    return beans;
+  }
 
   /**
    * Runs the test's log operations on Apache Kafka, and starts over if the broker misbehaves. An
    * Apache broker occasionally never finishes moving a log to another directory.
    */
-  private static Outcome runOnApacheKafka(ApacheCliToolRunner client, Path directory)
-      throws IOException, JMException {
+  private static String runOnApacheKafka(
+      ApacheCliToolRunner client, Path directory, boolean retention) throws Exception {
     for (int attempt = 1; ; attempt++) {
       try {
         Outcome outcome =
             runScenario(
                 client,
                 SingleBrokerClusterProcesses::apache,
-                Files.createDirectory(directory),
+                directory,
+                retention,
                 beanValues -> {});
         assertTrue(
             wasCleanlyShutDown(directory, "a") && wasCleanlyShutDown(directory, "b"),
             "Apache Kafka did not close the logs of both directories");
-        return outcome;
+        // The MBeans of the finished move may or may not be gone yet.
+        outcome
+            .beans
+            .keySet()
+            .removeIf(name -> name.matches(".*(is-future|ReplicaAlterLogDirsThread).*"));
+        return outcome.transcript + formatMBeans(outcome.beans);
       } catch (AssertionError e) {
         if (attempt == ATTEMPTS || !String.valueOf(e.getMessage()).contains("the move did not")) {
           throw e;
@@ -133,8 +183,7 @@ class LogSegmentFilesParityTest {
     int equal = 0;
     for (var entry : castellan.entrySet()) {
       String name = entry.getKey();
-      if (apache.containsKey(name)
-          && name.matches(".*(name=LogEndOffset|ReplicasCount|MessagesInPerSec,type.*/Count).*")) {
+      if (apache.containsKey(name) && COUNTER.matcher(name).find()) {
         String expected = number(apache.get(name));
         if (!expected.equals(number(entry.getValue()))) {
           throw new IllegalStateException(
@@ -176,23 +225,27 @@ class LogSegmentFilesParityTest {
       ApacheCliToolRunner client,
       BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start,
       Path directory,
+      boolean retention,
       Consumer<Map<String, String>> verifier)
-      throws IOException, JMException {
+      throws Exception {
     Path a = Files.createDirectories(directory.resolve("a"));
     Path b = Files.createDirectories(directory.resolve("b"));
     List<String> brokerConfig =
         List.of("log.dirs=" + a + "," + b, "log.retention.check.interval.ms=500");
+    StringBuilder transcript = new StringBuilder("? responses\n");
+    Map<String, String> beanValues = new TreeMap<>();
     try (SingleBrokerClusterProcesses servers = start.apply(directory, brokerConfig)) {
       List<String> arguments =
           new ArrayList<>(List.of(servers.bootstrap(), a.toString(), b.toString()));
-      if (CompatibilityMatrix.isFull()) {
+      if (retention) {
         arguments.add("retention");
       }
       CliToolResult run =
           client.run(LogAdminOperationsScenario.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), run::toString);
+      transcript.append(run.out());
       try (JmxClient beans = JmxClient.attach(servers.kafka().pid(), "kafka.*:*")) {
-        Map<String, String> beanValues = new TreeMap<>();
+
         Await.until(
             "the MBeans to match",
             Duration.ofSeconds(90),
@@ -202,9 +255,17 @@ class LogSegmentFilesParityTest {
               verifier.accept(beanValues);
               return beanValues.size() > 100;
             });
-        return new Outcome(run.lines(), beanValues);
       }
     }
+    SortedMap<String, Path> files = files(directory);
+    assertTrue(files.size() > 50, () -> "files: " + files.keySet());
+    for (var file : files.entrySet()) {
+      byte[] bytes = Files.readAllBytes(file.getValue());
+      String digest =
+          HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, 8);
+      transcript.append("? " + file.getKey() + " " + bytes.length + " bytes " + digest + "\n");
+    }
+    return new Outcome(transcript.toString(), beanValues);
   }
 
   /**

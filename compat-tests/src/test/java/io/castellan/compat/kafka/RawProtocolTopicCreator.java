@@ -22,6 +22,13 @@ final class RawProtocolTopicCreator {
 
   private RawProtocolTopicCreator() {}
 
+  /** Creates a topic with one partition. */
+  static void create(int port, String topic) throws IOException {
+    try (RawKafkaConnection connection = new RawKafkaConnection(port)) {
+      create(connection, Map.of(topic, Map.of()), 1);
+    }
+  }
+
   /**
    * Creates topics with unlimited retention and waits until every partition serves fetches.
    *

@@ -86,7 +86,10 @@ class StrimziOAuthParityTest {
   void sameClientsAreAdmittedAsTheSamePrincipals() throws Exception {
     try (MockAuthorizationServer provider = new MockAuthorizationServer()) {
       Recordings.assertMatch(
-          "strimzi-oauth", "> ", () -> run(provider, false), () -> run(provider, true));
+          "kafka/strimzi-oauth-0.18.1",
+          "> ",
+          () -> run(provider, false),
+          () -> run(provider, true));
     }
   }
 
