@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.SampleRecordProducer;
 import io.castellan.compat.client.TopicRecordAndOffsetPrinter;
 import io.castellan.compat.client.TopicTestDataWriter;
-import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
@@ -16,12 +15,16 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -63,21 +66,27 @@ class KafkaDataDirCompatTest {
     CLIENT.close();
   }
 
+  /**
+   * The brokers take turns, first after clean shutdowns and then after kills. Each must start
+   * despite partial writes, and must have every acknowledged record.
+   */
   @Test
-  void castellanAndApacheKafkaReadEachOthersRecordsFromSameDataDirs(@TempDir Path directory) {
-    createTopics(SingleBrokerClusterProcesses::apache, directory);
-    String written = fillAndList(SingleBrokerClusterProcesses::apache, directory);
+  void castellanAndApacheTakeOverEachOthersDataDirs(@TempDir Path directory) throws Exception {
+    String written = takeTurn(SingleBrokerClusterProcesses::apache, directory, "", Exit.STOP);
+    written = takeTurn(SingleBrokerClusterProcesses::castellan, directory, written, Exit.STOP);
+    written = takeTurn(SingleBrokerClusterProcesses::apache, directory, written, Exit.KILL);
+    written = takeTurn(SingleBrokerClusterProcesses::castellan, directory, written, Exit.KILL);
+
+    assertEquals(written, list(SingleBrokerClusterProcesses::apache, directory));
     assertEquals(written, list(SingleBrokerClusterProcesses::castellan, directory));
-    String afterSecondWrite = fillAndList(SingleBrokerClusterProcesses::castellan, directory);
-    assertEquals(afterSecondWrite, list(SingleBrokerClusterProcesses::apache, directory));
     assertEquals(
-        2L * TOPICS.size() * RECORDS,
-        afterSecondWrite.lines().filter(line -> line.contains(" epoch ")).count());
+        4L * TOPICS.size() * RECORDS,
+        written.lines().filter(line -> line.contains(" epoch ")).count());
   }
 
   /**
    * Returns the Apache Kafka releases to test. The default build omits 3.4.1, because {@link
-   * #castellanAndApacheKafkaReadEachOthersRecordsFromSameDataDirs} already covers it.
+   * #castellanAndApacheTakeOverEachOthersDataDirs} already covers it.
    */
   static List<ApacheRelease> receivers() {
     return CompatibilityMatrix.isFull()
@@ -87,32 +96,16 @@ class KafkaDataDirCompatTest {
 
   @ParameterizedTest
   @MethodSource("receivers")
-  void apacheKafkaOpensDirectoriesCreatedByCastellan(
-      ApacheRelease release, @TempDir Path directory) {
+  void apacheKafkaOpensDirectoriesCreatedByCastellan(ApacheRelease release, @TempDir Path directory)
+      throws Exception {
     BiFunction<Path, List<String>, SingleBrokerClusterProcesses> apache =
         (path, lines) -> SingleBrokerClusterProcesses.apache(release, path, lines);
-    createTopics(SingleBrokerClusterProcesses::castellan, directory);
-    String written = fillAndList(SingleBrokerClusterProcesses::castellan, directory);
-    assertEquals(written, list(apache, directory));
-    String afterSecondWrite = fillAndList(apache, directory);
+    String written = takeTurn(SingleBrokerClusterProcesses::castellan, directory, "", Exit.STOP);
+    String afterSecondWrite = takeTurn(apache, directory, written, Exit.STOP);
     assertEquals(afterSecondWrite, list(SingleBrokerClusterProcesses::castellan, directory));
     assertTrue(
         afterSecondWrite.contains("plain-2 end 1000 committed 216 'by fill'"),
         afterSecondWrite::toString);
-  }
-
-  /**
-   * One broker implementation is killed, and the other is started on its data directory. The second
-   * broker must start despite partial writes, and must have every acknowledged record.
-   */
-  @Test
-  void castellanAndApacheRecoverEachOthersDataDirsAfterUncleanShutdown(@TempDir Path directory) {
-    createTopics(SingleBrokerClusterProcesses::apache, directory);
-    String written = fillAndKill(SingleBrokerClusterProcesses::apache, directory);
-    assertEquals(written, list(SingleBrokerClusterProcesses::castellan, directory));
-    String afterSecondWrite = fillAndKill(SingleBrokerClusterProcesses::castellan, directory);
-    assertEquals(afterSecondWrite, list(SingleBrokerClusterProcesses::apache, directory));
-    assertEquals(afterSecondWrite, list(SingleBrokerClusterProcesses::castellan, directory));
   }
 
   /**
@@ -164,53 +157,58 @@ class KafkaDataDirCompatTest {
    */
   @Test
   @FullMatrix
-  void loadsCommittedOffsetsStoredInMessageFormatV1(@TempDir Path directory) {
+  void loadsCommittedOffsetsStoredInMessageFormatV1(@TempDir Path directory) throws Exception {
     List<String> old =
         List.of("inter.broker.protocol.version=0.10.2", "log.message.format.version=0.10.2");
     BiFunction<Path, List<String>, SingleBrokerClusterProcesses> apache =
         (path, lines) -> SingleBrokerClusterProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, old);
-    createTopics(apache, directory);
+
     try (SingleBrokerClusterProcesses servers = apache.apply(directory, old)) {
+      createTopics(servers);
       run(TopicTestDataWriter.class, servers, "0");
     }
     String listing = list(SingleBrokerClusterProcesses::castellan, directory);
     assertTrue(listing.contains("plain-2 end 0 committed 2 'by fill'"), listing::toString);
   }
 
-  private static void createTopics(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start, Path directory) {
+  private static void createTopics(SingleBrokerClusterProcesses servers) throws Exception {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrap()))) {
+      admin
+          .createTopics(TOPICS.stream().map(name -> new NewTopic(name, 3, (short) 1)).toList())
+          .all()
+          .get();
+    }
+  }
+
+  private enum Exit {
+    STOP,
+    KILL
+  }
+
+  /**
+   * Starts the servers, checks their contents, and writes more.
+   *
+   * @param expected the contents after the last turn, or empty for a new directory
+   * @return the new contents
+   */
+  private static String takeTurn(
+      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start,
+      Path directory,
+      String expected,
+      Exit exit)
+      throws Exception {
     try (SingleBrokerClusterProcesses servers = start.apply(directory, BROKER_CONFIG)) {
-      for (String topic : TOPICS) {
-        CliToolResult created =
-            CLIENT.run(
-                ApacheCliTool.TOPICS,
-                "--bootstrap-server",
-                servers.bootstrap(),
-                "--create",
-                "--topic",
-                topic,
-                "--partitions",
-                "3");
-        assertEquals(0, created.exitCode(), created::err);
+      if (expected.isEmpty()) {
+        createTopics(servers);
+      } else {
+        assertEquals(expected, run(TopicRecordAndOffsetPrinter.class, servers));
       }
-    }
-  }
-
-  private static String fillAndList(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start, Path directory) {
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, BROKER_CONFIG)) {
       run(TopicTestDataWriter.class, servers, Integer.toString(RECORDS));
-      return run(TopicRecordAndOffsetPrinter.class, servers);
-    }
-  }
-
-  private static String fillAndKill(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start, Path directory) {
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, BROKER_CONFIG)) {
-      run(TopicTestDataWriter.class, servers, Integer.toString(RECORDS));
-      String listed = run(TopicRecordAndOffsetPrinter.class, servers);
-      kill(servers, directory);
-      return listed;
+      String contents = run(TopicRecordAndOffsetPrinter.class, servers);
+      if (exit == Exit.KILL) {
+        kill(servers, directory);
+      }
+      return contents;
     }
   }
 
@@ -254,6 +252,7 @@ class KafkaDataDirCompatTest {
       SingleBrokerClusterProcesses servers,
       List<String> topics,
       String... arguments) {
+    topics.forEach(EveryBroker.of(servers.bootstrap())::awaitTopic);
     List<String> all = new ArrayList<>(List.of(servers.bootstrap()));
     all.addAll(List.of(arguments));
     all.addAll(topics);
