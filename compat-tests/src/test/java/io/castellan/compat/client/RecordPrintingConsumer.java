@@ -33,7 +33,8 @@ public final class RecordPrintingConsumer {
     System.out.print(lines);
   }
 
-  private static void read(String bootstrap, String topic, int count, StringBuilder lines)
+  /** Appends the lines for one topic. */
+  public static void read(String bootstrap, String topic, int count, StringBuilder lines)
       throws ReflectiveOperationException {
     Map<String, String> config =
         Map.of(

@@ -1,6 +1,5 @@
 package io.castellan.compat.libraries;
 
-
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -16,6 +15,8 @@ import java.util.concurrent.TimeUnit;
 public final class ExternalProgramRunner {
   private static final long TIMEOUT_SECONDS = 60;
   private static final long BUILD_TIMEOUT_SECONDS = 600;
+
+  private static String npmRoot = "";
 
   private ExternalProgramRunner() {}
 
@@ -36,9 +37,11 @@ public final class ExternalProgramRunner {
   }
 
   /** Returns the directory of a globally installed Node.js library, or the empty string. */
-  public static String nodeLibrary(String name) throws Exception {
-    ProgramResult root = run(List.of("npm", "root", "-g"));
-    for (String modulesDirectory : new String[] {root.lastLine(), "/usr/share/nodejs"}) {
+  public static synchronized String nodeLibrary(String name) throws Exception {
+    if (npmRoot.isEmpty()) {
+      npmRoot = run(List.of("npm", "root", "-g")).lastLine();
+    }
+    for (String modulesDirectory : new String[] {npmRoot, "/usr/share/nodejs"}) {
       Path library = Path.of(modulesDirectory, name);
       if (Files.isDirectory(library)) {
         return library.toString();

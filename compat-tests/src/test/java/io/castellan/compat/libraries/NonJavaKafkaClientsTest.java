@@ -4,13 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.RecordPrintingConsumer;
-import io.castellan.compat.harness.ApacheCliToolRunner;
-import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FullMatrix;
 import io.castellan.testing.ThirdParty;
 import java.util.ArrayList;
@@ -37,17 +36,17 @@ class NonJavaKafkaClientsTest {
   private static final TempServerDirectories WORKSPACE =
       new TempServerDirectories("kafka-libraries");
   private static SingleBrokerClusterProcesses servers;
-  private static ApacheCliToolRunner javaClient;
 
   @BeforeAll
   static void start() {
-    servers = SingleBrokerClusterProcesses.castellan(WORKSPACE.directory("castellan"), List.of());
-    javaClient = ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_4_4_0);
+    servers =
+        SingleBrokerClusterProcesses.castellan(
+            WORKSPACE.directory("castellan"), List.of("transaction.state.log.num.partitions=1"));
   }
 
   @AfterAll
   static void stop() {
-    javaClient.close();
+
     servers.close();
     WORKSPACE.close();
   }
@@ -99,7 +98,9 @@ class NonJavaKafkaClientsTest {
     String library = ExternalProgramRunner.nodeLibrary("kafkajs");
     ThirdParty.require(!library.isEmpty(), "kafkajs for Node.js is not installed (npm -g)");
     List<String> codecs = new ArrayList<>(List.of("none", "gzip"));
-    for (String codec : List.of("snappy", "lz4")) {
+    // The LZ4 plug-in needs a native build, and CI runs no install scripts of npm packages.
+    for (String codec :
+        CompatibilityMatrix.isFull() ? List.of("snappy", "lz4") : List.of("snappy")) {
       String plugin = "kafkajs-" + codec;
       if (ThirdParty.check(
           !ExternalProgramRunner.nodeLibrary(plugin).isEmpty(),
@@ -272,15 +273,12 @@ class NonJavaKafkaClientsTest {
     assertEquals(expected, readWithJavaClient(name, expected.size()));
   }
 
-  private static List<String> readWithJavaClient(String topic, int count) {
-    CliToolResult run =
-        javaClient.run(
-            RecordPrintingConsumer.class.getName(),
-            List.of(servers.bootstrap(), String.valueOf(count), topic),
-            List.of(),
-            false);
-    assertEquals(0, run.exitCode(), run::err);
-    return run.lines().stream()
+  private static List<String> readWithJavaClient(String topic, int count) throws Exception {
+    StringBuilder lines = new StringBuilder();
+    RecordPrintingConsumer.read(servers.bootstrap(), topic, count, lines);
+    return lines
+        .toString()
+        .lines()
         .map(line -> line.split("\\|", -1))
         .map(parts -> parts[1] + "|" + parts[2] + "|" + parts[4])
         .toList();

@@ -8,6 +8,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.RealTimers;
 import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RegistryClientsTest {
   /** A Python with conda-forge's python-confluent-kafka, as {@code .ci/run} installs it. */
   private static final String PYTHON =
-      System.getProperty("user.home") + "/.cache/castellan-serializers-2.14.0/bin/python";
+      System.getenv("HOME") + "/.cache/castellan-serializers-2.14.0/bin/python";
 
   private final int zooKeeperPort = FreePorts.free();
   private final int[] kafkaPorts = {FreePorts.free(), FreePorts.free()};
@@ -40,6 +41,7 @@ class RegistryClientsTest {
   @TempDir Path directory;
 
   @Test
+  @RealTimers
   @SuppressWarnings("try")
   void schemasEvolveThroughARestartAndAFailover() throws Exception {
     Optional<String> python =

@@ -1,11 +1,11 @@
 package io.castellan.compat.tools;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.testing.Await;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,11 +19,11 @@ import java.util.concurrent.TimeUnit;
  */
 record RunningCliToolScript(Process process, Path out, Path err) implements AutoCloseable {
   /**
-   * Creates a Castellan installation in {@code home} for testing the tool scripts. Skips the test
-   * if the server has not been packaged.
+   * Creates a Castellan installation in {@code home} for testing the tool scripts. Skips or fails
+   * the test if the server has not been packaged.
    */
   static BinScriptsFixture install(Path home) throws IOException {
-    assumeTrue(
+    ThirdParty.require(
         Files.isDirectory(BinScriptsFixture.resolverJars()),
         "The resolver's jars are missing. Run mvn verify, which packages the server first");
     return BinScriptsFixture.create(Files.createDirectories(home));
