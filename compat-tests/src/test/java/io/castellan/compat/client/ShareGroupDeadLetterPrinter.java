@@ -1,5 +1,6 @@
 package io.castellan.compat.client;
 
+import io.castellan.testing.EveryBroker;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,7 +10,6 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.Config;
@@ -30,10 +30,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 /**
  * Prints the records that arrive in dead-letter topics (KIP-1191) after share consumers reject them
  * or they exceed the delivery limit. The output is the same for every broker that supports
- * dead-letter topics. Argument: {@code BOOTSTRAP}. If there is a second argument, the program also
- * tests automatic creation of a dead-letter topic.
- *
- * <p>It needs the Kafka 4.4 client library.
+ * dead-letter topics.
  */
 public final class ShareGroupDeadLetterPrinter {
   private static final Duration POLL = Duration.ofMillis(200);
@@ -41,13 +38,17 @@ public final class ShareGroupDeadLetterPrinter {
   private static final String TOPIC = "t";
 
   private final String bootstrap;
+  private final List<String> lines = new ArrayList<>();
 
   private ShareGroupDeadLetterPrinter(String bootstrap) {
     this.bootstrap = bootstrap;
   }
 
-  public static void main(String[] args) throws Exception {
-    new ShareGroupDeadLetterPrinter(args[0]).run(args.length > 1);
+  /** Returns the output. With {@code autoCreate}, the broker also creates a dead-letter topic. */
+  public static String transcript(String bootstrap, boolean autoCreate) throws Exception {
+    ShareGroupDeadLetterPrinter printer = new ShareGroupDeadLetterPrinter(bootstrap);
+    printer.run(autoCreate);
+    return String.join("\n", printer.lines) + "\n";
   }
 
   private Properties clientConfig(String... more) {
@@ -72,7 +73,7 @@ public final class ShareGroupDeadLetterPrinter {
           .all()
           .get();
       for (String name : List.of("__dlq", "elsewhere", "dlq.none", "")) {
-        System.out.println("'" + name + "': " + set(admin, "g", "topic.name", name));
+        lines.add("'" + name + "': " + set(admin, "g", "topic.name", name));
       }
       set(admin, "copies", "topic.name", "dlq.made");
       set(admin, "copies", "copy.record.enable", "true");
@@ -88,7 +89,7 @@ public final class ShareGroupDeadLetterPrinter {
         set(admin, brokers, "errors.deadletterqueue.auto.create.topics.enable", "true");
         set(admin, "makes", "topic.name", "dlq.auto");
         consume("makes");
-        awaitTopic(admin, "dlq.auto");
+        EveryBroker.of(bootstrap).awaitTopic("dlq.auto");
         describe(admin, "dlq.auto");
         print("dlq.auto", 2);
       }
@@ -161,7 +162,7 @@ public final class ShareGroupDeadLetterPrinter {
         }
         consumer.commitSync();
       }
-      System.out.println(group + " was given " + seen);
+      lines.add(group + " was given " + seen);
     }
   }
 
@@ -194,21 +195,10 @@ public final class ShareGroupDeadLetterPrinter {
         }
       }
     }
-    new TreeSet<>(found).forEach(line -> System.out.println(topic + ": " + line));
+    new TreeSet<>(found).forEach(line -> lines.add(topic + ": " + line));
   }
 
-  /**
-   * Polls for the dead-letter topic, which the broker creates asynchronously for the first failed
-   * record.
-   */
-  private static void awaitTopic(Admin admin, String topic) throws Exception {
-    long deadline = System.nanoTime() + TIMEOUT_NANOS;
-    while (!admin.listTopics().names().get().contains(topic) && System.nanoTime() < deadline) {
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
-  }
-
-  private static void describe(Admin admin, String topic) throws Exception {
+  private void describe(Admin admin, String topic) throws Exception {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
     Map<String, String> dynamicConfig = new TreeMap<>();
     for (Config config : admin.describeConfigs(List.of(resource)).all().get().values()) {
@@ -225,7 +215,6 @@ public final class ShareGroupDeadLetterPrinter {
         .values()
         .forEach(
             description ->
-                System.out.println(
-                    topic + " " + description.partitions().size() + " " + dynamicConfig));
+                lines.add(topic + " " + description.partitions().size() + " " + dynamicConfig));
   }
 }

@@ -15,10 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the harness itself, using only Apache servers and tools, because all other compatibility
- * tests depend on it.
- */
+/** Tests the harness itself, because all other compatibility tests depend on it. */
 @ExtendWith(ProcessLeakCheck.class)
 class CompatibilityHarnessSelfTest {
 
@@ -60,16 +57,10 @@ class CompatibilityHarnessSelfTest {
 
   @Test
   void runsToolShutdownHooksOnExit(@TempDir Path directory) {
-    int port = FreePorts.free();
-    int zooKeeperPort = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            ApacheServerLauncher.zooKeeper(
-                ApacheRelease.ZOOKEEPER_3_6_3, directory, zooKeeperPort);
-        ServerProcess broker =
-            ApacheServerLauncher.kafka(
-                ApacheRelease.KAFKA_2_7_2, directory, port, "127.0.0.1:" + zooKeeperPort);
+    try (SingleBrokerClusterProcesses servers =
+            SingleBrokerClusterProcesses.castellan(directory, List.of());
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_4_4_0)) {
-      String bootstrap = "127.0.0.1:" + port;
+      String bootstrap = servers.bootstrap();
       tools.runWithInput(
           ApacheCliTool.CONSOLE_PRODUCER,
           List.of("one", "two"),
@@ -93,7 +84,6 @@ class CompatibilityHarnessSelfTest {
 
       assertEquals(List.of("one", "two"), run.lines());
       assertTrue(run.err().contains("Processed a total of 2 messages"), run::err);
-      assertTrue(zooKeeper.isAlive() && broker.isAlive());
     }
   }
 

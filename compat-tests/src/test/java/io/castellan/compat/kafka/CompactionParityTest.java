@@ -38,11 +38,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compacts copies of one log directory, with transactions and every codec, on Apache Kafka and on
- * Castellan, and checks that the same segments, batches and records remain.
+ * Castellan, and checks that the same segments, batches and records remain. The log is random, so
+ * Apache's result cannot be recorded.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class CompactionParityTest {
   private static final String TOPIC = "compacted";
+  private static final String TRANSACTION_PARTITIONS = "transaction.state.log.num.partitions=1";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final ApacheCliToolRunner CLIENT =
       ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
@@ -65,7 +67,8 @@ class CompactionParityTest {
     String seed = Long.toString(System.nanoTime());
     Path original = Files.createDirectory(root.resolve("original"));
     try (SingleBrokerClusterProcesses apache =
-        SingleBrokerClusterProcesses.apache(original, List.of("log.cleaner.enable=false"))) {
+        SingleBrokerClusterProcesses.apache(
+            original, List.of("log.cleaner.enable=false", TRANSACTION_PARTITIONS))) {
       run(apache, seed);
     }
     List<String> before = dump(partition(original));
@@ -191,7 +194,7 @@ class CompactionParityTest {
     List<List<String>> remaining = new ArrayList<>();
     Path partition = partition(directory);
     try (SingleBrokerClusterProcesses servers =
-        start.apply(directory, List.of("log.cleaner.backoff.ms=100"))) {
+        start.apply(directory, List.of("log.cleaner.backoff.ms=100", TRANSACTION_PARTITIONS))) {
       awaitCompaction(partition);
       remaining.add(dump(partition));
       run(servers, "roll");
@@ -201,14 +204,8 @@ class CompactionParityTest {
     return remaining;
   }
 
-  private static void run(SingleBrokerClusterProcesses servers, String command) {
-    CliToolResult run =
-        CLIENT.run(
-            CompactedTopicTestDataWriter.class.getName(),
-            List.of(servers.bootstrap(), TOPIC, command),
-            List.of(),
-            false);
-    assertEquals(0, run.exitCode(), run::err);
+  private static void run(SingleBrokerClusterProcesses servers, String command) throws Exception {
+    CompactedTopicTestDataWriter.main(new String[] {servers.bootstrap(), TOPIC, command});
   }
 
   private static Path partition(Path directory) {

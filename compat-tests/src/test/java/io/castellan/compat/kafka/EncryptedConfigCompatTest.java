@@ -87,6 +87,7 @@ class EncryptedConfigCompatTest {
               lines,
               JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         awaitCertificate(second, "Apache Kafka to use the password written by Castellan");
+        apache.kill();
       }
     }
   }

@@ -2,10 +2,6 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.ApacheCliTool;
-import io.castellan.compat.harness.ApacheCliToolRunner;
-import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
@@ -97,34 +93,22 @@ class IdempotentProducerParityTest {
 
   @Test
   void sequenceAndEpochErrorsMatchApacheKafka() throws Exception {
-    try (TempServerDirectories workspace = new TempServerDirectories("odd-producers");
-        ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_4_1)) {
+    try (TempServerDirectories workspace = new TempServerDirectories("odd-producers")) {
       if (CompatibilityMatrix.isFull()) {
         try (SingleBrokerClusterProcesses apache =
             SingleBrokerClusterProcesses.apache(workspace.directory("apache"), List.of())) {
-          assertEquals(EXPECTED_RESPONSES, sendBatches(apache, tools), "on Apache Kafka");
+          assertEquals(EXPECTED_RESPONSES, sendBatches(apache), "on Apache Kafka");
         }
       }
       try (SingleBrokerClusterProcesses castellan =
           SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), List.of())) {
-        assertEquals(EXPECTED_RESPONSES, sendBatches(castellan, tools));
+        assertEquals(EXPECTED_RESPONSES, sendBatches(castellan));
       }
     }
   }
 
-  private static List<String> sendBatches(
-      SingleBrokerClusterProcesses servers, ApacheCliToolRunner tools) throws IOException {
-    CliToolResult created =
-        tools.run(
-            ApacheCliTool.TOPICS,
-            "--bootstrap-server",
-            servers.bootstrap(),
-            "--create",
-            "--topic",
-            TOPIC,
-            "--partitions",
-            "1");
-    assertEquals(0, created.exitCode(), created::err);
+  private static List<String> sendBatches(SingleBrokerClusterProcesses servers) throws IOException {
+    RawProtocolTopicCreator.create(servers.kafkaPort(), TOPIC);
     List<String> responses = new ArrayList<>();
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), servers.kafkaPort())) {
       for (BatchSpec batch : BATCHES) {

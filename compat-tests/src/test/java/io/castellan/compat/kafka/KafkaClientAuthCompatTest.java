@@ -25,7 +25,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -49,6 +51,8 @@ class KafkaClientAuthCompatTest {
   private static final int SASL_PLAINTEXT = FreePorts.free();
   private static final int SASL_SSL = FreePorts.free();
   private static final List<ServerProcess> SERVERS = new ArrayList<>();
+  private static final Map<ApacheRelease, ApacheCliToolRunner> TOOLS =
+      new EnumMap<>(ApacheRelease.class);
   private static final List<String> MESSAGES = List.of("one", "two", "three");
   private static final String PLAIN = "org.apache.kafka.common.security.plain.PlainLoginModule";
   private static final String SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule";
@@ -112,25 +116,24 @@ class KafkaClientAuthCompatTest {
             PLAINTEXT,
             lines,
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-      CliToolResult set =
-          tools.run(
-              ApacheCliTool.CONFIGS,
-              "--bootstrap-server",
-              "127.0.0.1:" + PLAINTEXT,
-              "--alter",
-              "--add-config",
-              "SCRAM-SHA-256=[password=secret],SCRAM-SHA-512=[password=secret]",
-              "--entity-type",
-              "users",
-              "--entity-name",
-              "alice");
-      assertEquals(0, set.exitCode(), set::toString);
-      acls(
-          tools,
-          "--bootstrap-server 127.0.0.1:" + PLAINTEXT,
-          "--add --allow-principal User:alice --operation All --topic * --group * --cluster");
-    }
+    ApacheCliToolRunner tools = tools(ApacheRelease.KAFKA_3_9_2);
+    CliToolResult set =
+        tools.run(
+            ApacheCliTool.CONFIGS,
+            "--bootstrap-server",
+            "127.0.0.1:" + PLAINTEXT,
+            "--alter",
+            "--add-config",
+            "SCRAM-SHA-256=[password=secret],SCRAM-SHA-512=[password=secret]",
+            "--entity-type",
+            "users",
+            "--entity-name",
+            "alice");
+    assertEquals(0, set.exitCode(), set::toString);
+    acls(
+        tools,
+        "--bootstrap-server 127.0.0.1:" + PLAINTEXT,
+        "--add --allow-principal User:alice --operation All --topic * --group * --cluster");
   }
 
   private static String acls(ApacheCliToolRunner tools, String connectionOptions, String options) {
@@ -145,8 +148,13 @@ class KafkaClientAuthCompatTest {
         .formatted(kind, file, SelfSignedKeyStore.PASSWORD);
   }
 
+  private static ApacheCliToolRunner tools(ApacheRelease release) {
+    return TOOLS.computeIfAbsent(release, ApacheCliToolRunner::new);
+  }
+
   @AfterAll
   static void stop() {
+    TOOLS.values().forEach(ApacheCliToolRunner::close);
     SERVERS.forEach(ServerProcess::close);
     WORKSPACE.close();
   }
@@ -196,39 +204,38 @@ class KafkaClientAuthCompatTest {
               default -> SASL_PLAINTEXT;
             };
     String topic = release.id() + protocol + mechanism;
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
-      CliToolResult produced =
-          tools.runWithInput(
-              ApacheCliTool.CONSOLE_PRODUCER,
-              MESSAGES,
-              release.isAtLeast(2, 5) ? "--bootstrap-server" : "--broker-list",
-              address,
-              "--topic",
-              topic,
-              "--producer.config",
-              config);
-      assertEquals(0, produced.exitCode(), produced::toString);
-      List<String> consumerArguments =
-          new ArrayList<>(
-              List.of(
-                  "--bootstrap-server",
-                  address,
-                  "--topic",
-                  topic,
-                  "--consumer.config",
-                  config,
-                  "--from-beginning",
-                  "--max-messages",
-                  "3",
-                  "--timeout-ms",
-                  "20000"));
-      if (release == ApacheRelease.KAFKA_0_9_0_1) {
-        consumerArguments.add("--new-consumer");
-      }
-      CliToolResult consumed =
-          tools.run(ApacheCliTool.CONSOLE_CONSUMER, consumerArguments.toArray(String[]::new));
-      assertTrue(consumed.out().endsWith("one\ntwo\nthree\n"), consumed::toString);
+    ApacheCliToolRunner tools = tools(release);
+    CliToolResult produced =
+        tools.runWithInput(
+            ApacheCliTool.CONSOLE_PRODUCER,
+            MESSAGES,
+            release.isAtLeast(2, 5) ? "--bootstrap-server" : "--broker-list",
+            address,
+            "--topic",
+            topic,
+            "--producer.config",
+            config);
+    assertEquals(0, produced.exitCode(), produced::toString);
+    List<String> consumerArguments =
+        new ArrayList<>(
+            List.of(
+                "--bootstrap-server",
+                address,
+                "--topic",
+                topic,
+                "--consumer.config",
+                config,
+                "--from-beginning",
+                "--max-messages",
+                "3",
+                "--timeout-ms",
+                "20000"));
+    if (release == ApacheRelease.KAFKA_0_9_0_1) {
+      consumerArguments.add("--new-consumer");
     }
+    CliToolResult consumed =
+        tools.run(ApacheCliTool.CONSOLE_CONSUMER, consumerArguments.toArray(String[]::new));
+    assertTrue(consumed.out().endsWith("one\ntwo\nthree\n"), consumed::toString);
   }
 
   /**
@@ -243,40 +250,39 @@ class KafkaClientAuthCompatTest {
         MetadataMode.isKraft()
             ? broker
             : "--authorizer-properties zookeeper.connect=127.0.0.1:" + ZOOKEEPER;
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2);
-        ApacheCliToolRunner oldTools = new ApacheCliToolRunner(ApacheRelease.KAFKA_2_7_2)) {
-      CliToolResult created =
-          tools.run(ApacheCliTool.TOPICS, (broker + " --create --topic bobs-own").split(" "));
-      assertEquals(0, created.exitCode(), created::toString);
-      assertEquals("", topics(tools, config));
-      CliToolResult denied = produce(tools, config, "bobs-own");
-      assertTrue(
-          (denied.out() + denied.err()).contains("Not authorized to access topics: [bobs-own]"),
-          denied::toString);
+    ApacheCliToolRunner tools = tools(ApacheRelease.KAFKA_3_9_2);
+    ApacheCliToolRunner oldTools = tools(ApacheRelease.KAFKA_2_7_2);
+    CliToolResult created =
+        tools.run(ApacheCliTool.TOPICS, (broker + " --create --topic bobs-own").split(" "));
+    assertEquals(0, created.exitCode(), created::toString);
+    assertEquals("", topics(tools, config));
+    CliToolResult denied = produce(tools, config, "bobs-own");
+    assertTrue(
+        (denied.out() + denied.err()).contains("Not authorized to access topics: [bobs-own]"),
+        denied::toString);
 
-      acls(
-          tools,
-          broker,
-          "--add --allow-principal User:bob --producer --topic bobs- --resource-pattern-type"
-              + " prefixed");
-      assertEquals("bobs-own\n", topics(tools, config));
-      CliToolResult allowed = produce(tools, config, "bobs-own");
-      assertFalse((allowed.out() + allowed.err()).contains("ERROR"), allowed::toString);
+    acls(
+        tools,
+        broker,
+        "--add --allow-principal User:bob --producer --topic bobs- --resource-pattern-type"
+            + " prefixed");
+    assertEquals("bobs-own\n", topics(tools, config));
+    CliToolResult allowed = produce(tools, config, "bobs-own");
+    assertFalse((allowed.out() + allowed.err()).contains("ERROR"), allowed::toString);
 
-      String listed =
-          acls(oldTools, zooKeeper, "--list --topic bobs-own --resource-pattern-type match");
-      assertTrue(listed.contains("principal=User:bob, host=*, operation=WRITE"), listed);
-      acls(
-          oldTools,
-          zooKeeper,
-          "--add --deny-principal User:bob --operation Describe --topic bobs-own");
-      Await.until(
-          "the deny ACL to take effect",
-          Duration.ofSeconds(20),
-          () -> topics(tools, config).isEmpty());
-      acls(tools, broker, "--remove --force --topic bobs-own --resource-pattern-type any");
-      assertEquals("bobs-own\n", topics(tools, config));
-    }
+    String listed =
+        acls(oldTools, zooKeeper, "--list --topic bobs-own --resource-pattern-type match");
+    assertTrue(listed.contains("principal=User:bob, host=*, operation=WRITE"), listed);
+    acls(
+        oldTools,
+        zooKeeper,
+        "--add --deny-principal User:bob --operation Describe --topic bobs-own");
+    Await.until(
+        "the deny ACL to take effect",
+        Duration.ofSeconds(20),
+        () -> topics(tools, config).isEmpty());
+    acls(tools, broker, "--remove --force --topic bobs-own --resource-pattern-type any");
+    assertEquals("bobs-own\n", topics(tools, config));
   }
 
   /**
@@ -291,46 +297,45 @@ class KafkaClientAuthCompatTest {
         clientConfigFile("SASL_PLAINTEXT", login, "group.protocol=consumer\n");
     String operator = "--bootstrap-server 127.0.0.1:" + PLAINTEXT;
     String client = "--bootstrap-server 127.0.0.1:" + SASL_PLAINTEXT;
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_4_4_0)) {
-      produce(
-          tools,
-          clientConfigFile("SASL_PLAINTEXT", login("PLAIN", "alice", "secret")),
-          "carols-topic");
-      acls(
-          tools,
-          operator,
-          "--add --allow-principal User:carol --operation Read --topic carols- --group carols-"
-              + " --resource-pattern-type prefixed");
-      run(
-          tools,
-          ApacheCliTool.CONFIGS,
-          operator
-              + " --alter --entity-type groups --entity-name carols-shared --add-config"
-              + " share.auto.offset.reset=earliest");
-      String consumeOptions = " --topic carols-topic --max-messages 3 --timeout-ms 30000 --group ";
-      String read =
-          run(
-              tools,
-              ApacheCliTool.CONSOLE_CONSUMER,
-              client
-                  + consumeOptions
-                  + "carols-own --from-beginning --consumer.config "
-                  + consumerProtocolConfig);
-      assertTrue(read.endsWith("one\ntwo\nthree\n"), read);
-      String shared =
-          run(
-              tools,
-              ApacheCliTool.CONSOLE_SHARE_CONSUMER,
-              client + consumeOptions + "carols-shared --command-config " + carol);
-      assertTrue(shared.endsWith("one\ntwo\nthree\n"), shared);
-      String describe = client + " --describe --command-config " + carol + " --group ";
-      String consumerGroupDescription =
-          run(tools, ApacheCliTool.CONSUMER_GROUPS, describe + "carols-own");
-      assertTrue(consumerGroupDescription.contains("carols-topic"), consumerGroupDescription);
-      String shareGroupDescription =
-          run(tools, ApacheCliTool.SHARE_GROUPS, describe + "carols-shared");
-      assertTrue(shareGroupDescription.contains("carols-topic"), shareGroupDescription);
-    }
+    ApacheCliToolRunner tools = tools(ApacheRelease.KAFKA_4_4_0);
+    produce(
+        tools,
+        clientConfigFile("SASL_PLAINTEXT", login("PLAIN", "alice", "secret")),
+        "carols-topic");
+    acls(
+        tools,
+        operator,
+        "--add --allow-principal User:carol --operation Read --topic carols- --group carols-"
+            + " --resource-pattern-type prefixed");
+    run(
+        tools,
+        ApacheCliTool.CONFIGS,
+        operator
+            + " --alter --entity-type groups --entity-name carols-shared --add-config"
+            + " share.auto.offset.reset=earliest");
+    String consumeOptions = " --topic carols-topic --max-messages 3 --timeout-ms 30000 --group ";
+    String read =
+        run(
+            tools,
+            ApacheCliTool.CONSOLE_CONSUMER,
+            client
+                + consumeOptions
+                + "carols-own --from-beginning --consumer.config "
+                + consumerProtocolConfig);
+    assertTrue(read.endsWith("one\ntwo\nthree\n"), read);
+    String shared =
+        run(
+            tools,
+            ApacheCliTool.CONSOLE_SHARE_CONSUMER,
+            client + consumeOptions + "carols-shared --command-config " + carol);
+    assertTrue(shared.endsWith("one\ntwo\nthree\n"), shared);
+    String describe = client + " --describe --command-config " + carol + " --group ";
+    String consumerGroupDescription =
+        run(tools, ApacheCliTool.CONSUMER_GROUPS, describe + "carols-own");
+    assertTrue(consumerGroupDescription.contains("carols-topic"), consumerGroupDescription);
+    String shareGroupDescription =
+        run(tools, ApacheCliTool.SHARE_GROUPS, describe + "carols-shared");
+    assertTrue(shareGroupDescription.contains("carols-topic"), shareGroupDescription);
   }
 
   /** An operator, and not only a broker, may abort a hanging transaction (KIP-664). */
@@ -343,16 +348,17 @@ class KafkaClientAuthCompatTest {
                 + " --producer-id 7 --producer-epoch 0 --coordinator-epoch 0")
             .formatted(SASL_PLAINTEXT, dave)
             .split(" ");
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-      run(tools, ApacheCliTool.TOPICS, operator + " --create --topic daves");
-      acls(tools, operator, "--add --allow-principal User:dave --operation Read --topic daves");
-      CliToolResult denied = tools.run(ApacheCliTool.TRANSACTIONS, abort);
-      assertNotEquals(0, denied.exitCode(), denied::toString);
-      assertTrue((denied.out() + denied.err()).contains("cluster authorization"), denied::toString);
-      acls(tools, operator, "--add --allow-principal User:dave --operation Alter --cluster");
-      CliToolResult allowed = tools.run(ApacheCliTool.TRANSACTIONS, abort);
-      assertEquals(0, allowed.exitCode(), allowed::toString);
-    }
+    ApacheCliToolRunner tools = tools(ApacheRelease.KAFKA_3_9_2);
+    run(tools, ApacheCliTool.TOPICS, operator + " --create --topic daves");
+    acls(tools, operator, "--add --allow-principal User:dave --operation Read --topic daves");
+    CliToolResult denied = tools.run(ApacheCliTool.TRANSACTIONS, abort);
+    assertNotEquals(0, denied.exitCode(), denied::toString);
+    assertTrue((denied.out() + denied.err()).contains("cluster authorization"), denied::toString);
+    acls(tools, operator, "--add --allow-principal User:dave --operation Alter --cluster");
+    CliToolResult allowed = tools.run(ApacheCliTool.TRANSACTIONS, abort);
+    assertEquals(0, allowed.exitCode(), allowed::toString);
+    // This tool leaves its client running, so later tests get a new JVM.
+    tools.close();
   }
 
   private static String run(ApacheCliToolRunner tools, ApacheCliTool tool, String arguments) {
@@ -369,47 +375,43 @@ class KafkaClientAuthCompatTest {
   @Test
   void delegationTokenAuthenticatesAsItsOwner() throws IOException {
     String alice = clientConfigFile("SASL_PLAINTEXT", login("PLAIN", "alice", "secret"));
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-      CliToolResult created = tokens(tools, alice, "--create --max-life-time-period -1");
-      assertEquals(0, created.exitCode(), created::toString);
-      String[] columns =
-          created
-              .out()
-              .lines()
-              .filter(line -> line.contains("User:alice"))
-              .findFirst()
-              .orElseThrow()
-              .split("\\s+", -1);
-      String login = login("SCRAM-SHA-512", columns[0], columns[1]);
-      String tokenConfig =
-          clientConfigFile("SASL_PLAINTEXT", login.replace(";", " tokenauth=\"true\";"));
-      CliToolResult produced = produce(tools, tokenConfig, "by-token");
-      assertFalse((produced.out() + produced.err()).contains("ERROR"), produced::toString);
-      assertTokenCreationRejected("Delegation Token requests are not allowed", tokenConfig);
+    ApacheCliToolRunner tools = tools(ApacheRelease.KAFKA_3_9_2);
+    CliToolResult created = tokens(tools, alice, "--create --max-life-time-period -1");
+    assertEquals(0, created.exitCode(), created::toString);
+    String[] columns =
+        created
+            .out()
+            .lines()
+            .filter(line -> line.contains("User:alice"))
+            .findFirst()
+            .orElseThrow()
+            .split("\\s+", -1);
+    String login = login("SCRAM-SHA-512", columns[0], columns[1]);
+    String tokenConfig =
+        clientConfigFile("SASL_PLAINTEXT", login.replace(";", " tokenauth=\"true\";"));
+    CliToolResult produced = produce(tools, tokenConfig, "by-token");
+    assertFalse((produced.out() + produced.err()).contains("ERROR"), produced::toString);
+    assertTokenCreationRejected("Delegation Token requests are not allowed", tokenConfig);
 
-      String hmacOption = " --hmac " + columns[1];
-      CliToolResult renewed =
-          tokens(tools, alice, "--renew --renew-time-period 60000" + hmacOption);
-      assertEquals(0, renewed.exitCode(), renewed::toString);
-      CliToolResult described = tokens(tools, alice, "--describe --owner-principal User:alice");
-      assertTrue(described.out().contains(columns[0]), described::toString);
-      CliToolResult expired = tokens(tools, alice, "--expire --expiry-time-period -1" + hmacOption);
-      assertEquals(0, expired.exitCode(), expired::toString);
-      assertTokenCreationRejected("invalid credentials", tokenConfig);
-    }
+    String hmacOption = " --hmac " + columns[1];
+    CliToolResult renewed = tokens(tools, alice, "--renew --renew-time-period 60000" + hmacOption);
+    assertEquals(0, renewed.exitCode(), renewed::toString);
+    CliToolResult described = tokens(tools, alice, "--describe --owner-principal User:alice");
+    assertTrue(described.out().contains(columns[0]), described::toString);
+    CliToolResult expired = tokens(tools, alice, "--expire --expiry-time-period -1" + hmacOption);
+    assertEquals(0, expired.exitCode(), expired::toString);
+    assertTokenCreationRejected("invalid credentials", tokenConfig);
   }
 
   /**
    * Asserts that a client that logged in with a delegation token gets the expected error when it
-   * tries to create another token. The client needs a new JVM: in a JVM that has already run a
-   * Kafka SCRAM login, later logins ignore delegation tokens.
+   * tries to create another token.
    */
   private static void assertTokenCreationRejected(String expectedMessage, String tokenConfig) {
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-      CliToolResult run = tokens(tools, tokenConfig, "--create --max-life-time-period -1");
-      assertNotEquals(0, run.exitCode(), run::toString);
-      assertTrue((run.out() + run.err()).contains(expectedMessage), run::toString);
-    }
+    ApacheCliToolRunner tools = tools(ApacheRelease.KAFKA_3_9_2);
+    CliToolResult run = tokens(tools, tokenConfig, "--create --max-life-time-period -1");
+    assertNotEquals(0, run.exitCode(), run::toString);
+    assertTrue((run.out() + run.err()).contains(expectedMessage), run::toString);
   }
 
   private static CliToolResult tokens(ApacheCliToolRunner tools, String config, String options) {
@@ -450,22 +452,21 @@ class KafkaClientAuthCompatTest {
 
   @Test
   void wrongPasswordReportsAuthenticationFailure() throws IOException {
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-      CliToolResult listed =
-          tools.run(
-              ApacheCliTool.TOPICS,
-              "--bootstrap-server",
-              "127.0.0.1:" + SASL_PLAINTEXT,
-              "--list",
-              "--command-config",
-              clientConfigFile("SASL_PLAINTEXT", login("SCRAM-SHA-256", "alice", "guess")));
-      assertNotEquals(0, listed.exitCode());
-      assertTrue(
-          (listed.out() + listed.err())
-              .contains(
-                  "Authentication failed during authentication due to invalid credentials with SASL"
-                      + " mechanism SCRAM-SHA-256"),
-          listed::toString);
-    }
+    ApacheCliToolRunner tools = tools(ApacheRelease.KAFKA_3_9_2);
+    CliToolResult listed =
+        tools.run(
+            ApacheCliTool.TOPICS,
+            "--bootstrap-server",
+            "127.0.0.1:" + SASL_PLAINTEXT,
+            "--list",
+            "--command-config",
+            clientConfigFile("SASL_PLAINTEXT", login("SCRAM-SHA-256", "alice", "guess")));
+    assertNotEquals(0, listed.exitCode());
+    assertTrue(
+        (listed.out() + listed.err())
+            .contains(
+                "Authentication failed during authentication due to invalid credentials with SASL"
+                    + " mechanism SCRAM-SHA-256"),
+        listed::toString);
   }
 }

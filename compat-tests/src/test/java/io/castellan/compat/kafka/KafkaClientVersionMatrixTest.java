@@ -14,7 +14,9 @@ import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -37,21 +39,27 @@ class KafkaClientVersionMatrixTest {
 
   private static final String CONSOLE = "console";
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("client-matrix");
+  private static final Map<ApacheRelease, ApacheCliToolRunner> TOOLS =
+      new EnumMap<>(ApacheRelease.class);
   private static SingleBrokerClusterProcesses servers;
 
   @BeforeAll
   static void startAndWrite() {
     servers = SingleBrokerClusterProcesses.castellan(WORKSPACE.directory("castellan"), List.of());
     for (ApacheRelease release : ApacheRelease.kafkaClients()) {
-      try (ApacheCliToolRunner tools = ApacheCliToolRunner.withTestClients(release)) {
-        new VersionAwareKafkaCliRunner(tools, servers).createTopicsOnZooKeeper(CONSOLE, "measured");
-        write(tools);
-      }
+      ApacheCliToolRunner tools = tools(release);
+      new VersionAwareKafkaCliRunner(tools, servers).createTopicsOnZooKeeper(CONSOLE, "measured");
+      write(tools);
     }
+  }
+
+  private static ApacheCliToolRunner tools(ApacheRelease release) {
+    return TOOLS.computeIfAbsent(release, ApacheCliToolRunner::withTestClients);
   }
 
   @AfterAll
   static void stop() {
+    TOOLS.values().forEach(ApacheCliToolRunner::close);
     servers.close();
     WORKSPACE.close();
   }
@@ -94,13 +102,12 @@ class KafkaClientVersionMatrixTest {
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafkaClients")
   void everyConsumerReadsWhatEveryProducerWrote(ApacheRelease reader) {
-    try (ApacheCliToolRunner tools = ApacheCliToolRunner.withTestClients(reader)) {
-      List<String> expected = new ArrayList<>();
-      for (String codec : codecs(reader)) {
-        expected.addAll(expected(codec, reader));
-      }
-      assertEquals(expected, reader.isAtLeast(0, 9) ? read(tools) : readByConsole(tools));
+    ApacheCliToolRunner tools = tools(reader);
+    List<String> expected = new ArrayList<>();
+    for (String codec : codecs(reader)) {
+      expected.addAll(expected(codec, reader));
     }
+    assertEquals(expected, reader.isAtLeast(0, 9) ? read(tools) : readByConsole(tools));
   }
 
   private static List<String> read(ApacheCliToolRunner tools) {
@@ -164,39 +171,40 @@ class KafkaClientVersionMatrixTest {
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafkaClients")
   void toolsOfEveryReleaseWork(ApacheRelease release) {
-    try (ApacheCliToolRunner runner = ApacheCliToolRunner.withTestClients(release)) {
-      VersionAwareKafkaCliRunner tools = new VersionAwareKafkaCliRunner(runner, servers);
-      List<ApacheRelease> writers = ApacheRelease.kafkaClients();
-      List<String> consoleLines = new ArrayList<>();
-      for (ApacheRelease writer : writers) {
-        IntStream.range(0, COUNT).forEach(i -> consoleLines.add(consoleLine(writer, i, "\t")));
-      }
-      String group = "group-" + release.version();
-      assertEquals(consoleLines, tools.consume(CONSOLE, consoleLines.size(), group));
-      assertEquals(CONSOLE + ":0:" + consoleLines.size(), tools.endOffset(CONSOLE));
-      String listed = tools.groups(group, CONSOLE);
-      assertTrue(listed.contains(group), listed);
-      if (release.isAtLeast(0, 10) && release != ApacheRelease.KAFKA_0_10_0_1) {
-        String offsets = tools.offsets(group).replaceAll(" +", " ");
-        assertTrue(
-            offsets.contains("%s 0 %d %2$d 0 ".formatted(CONSOLE, consoleLines.size())), offsets);
-      }
-      tools.runPerfTools("measured", 500);
+    ApacheCliToolRunner runner = tools(release);
+    VersionAwareKafkaCliRunner tools = new VersionAwareKafkaCliRunner(runner, servers);
+    List<ApacheRelease> writers = ApacheRelease.kafkaClients();
+    List<String> consoleLines = new ArrayList<>();
+    for (ApacheRelease writer : writers) {
+      IntStream.range(0, COUNT).forEach(i -> consoleLines.add(consoleLine(writer, i, "\t")));
+    }
+    String group = "group-" + release.version();
+    assertEquals(consoleLines, tools.consume(CONSOLE, consoleLines.size(), group));
+    assertEquals(CONSOLE + ":0:" + consoleLines.size(), tools.endOffset(CONSOLE));
+    String listed = tools.groups(group, CONSOLE);
+    assertTrue(listed.contains(group), listed);
+    if (release.isAtLeast(0, 10) && release != ApacheRelease.KAFKA_0_10_0_1) {
+      String offsets = tools.offsets(group).replaceAll(" +", " ");
+      assertTrue(
+          offsets.contains("%s 0 %d %2$d 0 ".formatted(CONSOLE, consoleLines.size())), offsets);
+    }
+    tools.runPerfTools("measured", 500);
+    if (!release.isAtLeast(0, 9)) {
+      // These tools leave threads running, so later tests get a new JVM.
+      runner.close();
     }
   }
 
   @Test
   @ZooKeeperOnly
   void kafka08ConsumerResumesFromOffsetsStoredInKafka() {
-    try (ApacheCliToolRunner runner =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_8_2_2)) {
-      VersionAwareKafkaCliRunner tools = new VersionAwareKafkaCliRunner(runner, servers);
-      List<String> read =
-          new ArrayList<>(tools.consumeWithKafkaOffsetStorage(CONSOLE, 3, "kept-in-kafka", true));
-      read.addAll(tools.consumeWithKafkaOffsetStorage(CONSOLE, 4, "kept-in-kafka", false));
-      ApacheRelease first = ApacheRelease.kafkaClients().get(0);
-      assertEquals(
-          IntStream.range(0, COUNT).mapToObj(i -> consoleLine(first, i, "\t")).toList(), read);
-    }
+    ApacheCliToolRunner runner = tools(ApacheRelease.KAFKA_0_8_2_2);
+    VersionAwareKafkaCliRunner tools = new VersionAwareKafkaCliRunner(runner, servers);
+    List<String> read =
+        new ArrayList<>(tools.consumeWithKafkaOffsetStorage(CONSOLE, 3, "kept-in-kafka", true));
+    read.addAll(tools.consumeWithKafkaOffsetStorage(CONSOLE, 4, "kept-in-kafka", false));
+    ApacheRelease first = ApacheRelease.kafkaClients().get(0);
+    assertEquals(
+        IntStream.range(0, COUNT).mapToObj(i -> consoleLine(first, i, "\t")).toList(), read);
   }
 }

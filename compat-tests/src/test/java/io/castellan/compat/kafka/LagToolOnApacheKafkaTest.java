@@ -2,7 +2,7 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.client.AllPartitionsProducer;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
@@ -12,6 +12,11 @@ import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,16 +34,17 @@ class LagToolOnApacheKafkaTest {
 
   @ParameterizedTest
   @MethodSource("releases")
-  void reportsConsumerGroupLag(ApacheRelease release, @TempDir Path directory) {
+  void reportsConsumerGroupLag(ApacheRelease release, @TempDir Path directory) throws Exception {
     try (SingleBrokerClusterProcesses apache =
             SingleBrokerClusterProcesses.apache(release, directory, List.of());
-        KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
-      testClient.createTopic(apache.bootstrap(), "t", 1);
-      testClient.write(apache.bootstrap(), "t", 10);
-      testClient.run(
-          ApacheCliTool.CONSUMER_GROUPS,
-          apache.bootstrap(),
-          "--reset-offsets --topic t --execute --group slow --to-offset 2");
+        Admin admin = Admin.create(Map.of("bootstrap.servers", apache.bootstrap()))) {
+      admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
+      AllPartitionsProducer.main(new String[] {apache.bootstrap(), "t", "10"});
+      admin
+          .alterConsumerGroupOffsets(
+              "slow", Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(2)))
+          .all()
+          .get();
       CliToolResult lag =
           CastellanProcessLauncher.tool("lag", "--bootstrap-server", apache.bootstrap());
       assertEquals(0, lag.exitCode(), lag::toString);
@@ -46,6 +52,7 @@ class LagToolOnApacheKafkaTest {
           List.of("GROUP TOPIC LAG", "slow t 8"),
           lag.lines().stream().map(line -> line.strip().replaceAll("\\s+", " ")).toList(),
           lag::toString);
+      apache.kafka().kill();
     }
   }
 }

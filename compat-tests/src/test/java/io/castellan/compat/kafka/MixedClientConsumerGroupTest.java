@@ -6,10 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.AllPartitionsProducer;
 import io.castellan.compat.harness.ApacheCliTool;
-import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
@@ -20,6 +18,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -152,8 +152,7 @@ class MixedClientConsumerGroupTest {
     private ServerProcess broker;
     private final ConsumerProcessLauncher consumers;
     private final RecordedConsumerHistoryReader journals;
-    private final ApacheCliToolRunner tools =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1).withSharedClassLoader();
+    private final Admin admin;
     private Map<Integer, Long> committed = Map.of();
     private Map<Path, Integer> journalLengths = Map.of();
 
@@ -168,25 +167,13 @@ class MixedClientConsumerGroupTest {
       broker = startBroker();
       consumers =
           new ConsumerProcessLauncher("127.0.0.1:" + kafkaPort, TOPIC, GROUP, journalDirectory);
-      run(
-          ApacheCliTool.TOPICS.mainClass(tools.release()),
-          "--bootstrap-server",
-          "127.0.0.1:" + kafkaPort,
-          "--create",
-          "--topic",
-          TOPIC,
-          "--partitions",
-          String.valueOf(partitions));
+      admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort));
+      admin.createTopics(List.of(new NewTopic(TOPIC, partitions, (short) 1))).all().get();
     }
 
     private ServerProcess startBroker() {
       return CastellanProcessLauncher.kafka(
           directory.resolve("kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
-    }
-
-    private void run(String mainClass, String... arguments) {
-      CliToolResult run = tools.run(mainClass, List.of(arguments), List.of(), false);
-      assertEquals(0, run.exitCode(), run::err);
     }
 
     void join(ApacheRelease release, String name, int count, String... configs) {
@@ -202,12 +189,9 @@ class MixedClientConsumerGroupTest {
       consumers.awaitExit(name);
     }
 
-    void produce(int count) {
-      run(
-          AllPartitionsProducer.class.getName(),
-          "127.0.0.1:" + kafkaPort,
-          TOPIC,
-          String.valueOf(count));
+    void produce(int count) throws Exception {
+      AllPartitionsProducer.main(
+          new String[] {"127.0.0.1:" + kafkaPort, TOPIC, String.valueOf(count)});
     }
 
     void awaitAssigned(int members) {
@@ -239,27 +223,25 @@ class MixedClientConsumerGroupTest {
     }
 
     private String diagnostics() {
-      return journals.assignments()
-          + consumers.exitErrors()
-          + describe("--state")
-          + describe("--members")
-          + broker.output();
+      return journals.assignments() + consumers.exitErrors() + describe() + broker.output();
     }
 
     /** Returns the coordinator's view of the group, for a failure message. */
-    private String describe(String option) {
-      String arguments =
-          "--bootstrap-server 127.0.0.1:%d --describe --group %s %s"
-              .formatted(kafkaPort, GROUP, option);
-      CliToolResult run = tools.run(ApacheCliTool.CONSUMER_GROUPS, arguments.split(" "));
-      return "\n" + run.out() + run.err();
+    private String describe() {
+      return admin
+          .describeConsumerGroups(List.of(GROUP))
+          .all()
+          .toCompletionStage()
+          .handle((groups, error) -> "\n" + (error == null ? groups : error) + "\n")
+          .toCompletableFuture()
+          .join();
     }
 
     /**
      * Produces records, waits until the consumer group has committed offsets for some of them, and
      * then kills and restarts the broker.
      */
-    void restartCoordinatorDuringConsumption() {
+    void restartCoordinatorDuringConsumption() throws Exception {
       Map<Integer, Long> earlier = journals.committed();
       produce(RECORDS);
       await("a commit of the new records", () -> !journals.committed().equals(earlier));
@@ -288,9 +270,9 @@ class MixedClientConsumerGroupTest {
 
     @Override
     public void close() {
-      try (tools;
-          zooKeeper;
+      try (zooKeeper;
           ServerProcess last = broker;
+          admin;
           consumers) {
         consumers.names().forEach(journals::stop);
         consumers.names().forEach(consumers::awaitExit);

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -16,6 +17,8 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,6 +116,18 @@ public final class RawKafkaConnection implements AutoCloseable {
       in = input();
       return null;
     }
+  }
+
+  /** Repeats a request while its response is retriable, and returns the last response. */
+  static <R> R retry(Callable<R> request, Predicate<R> isRetriable) {
+    List<R> last = new ArrayList<>();
+    Await.strictly(
+        "a response that is not retriable",
+        () -> {
+          R response = request.call();
+          return !isRetriable.test(response) && last.add(response);
+        });
+    return last.get(0);
   }
 
   @Override

@@ -61,28 +61,25 @@ class ShareGroupDeadLetterParityTest {
       """;
 
   @Test
-  void undeliverableRecordsGoToDeadLetterTopic(@TempDir Path directory) {
+  void undeliverableRecordsGoToDeadLetterTopic(@TempDir Path directory) throws Exception {
     try (SingleBrokerClusterProcesses castellan =
-            SingleBrokerClusterProcesses.castellan(directory, BROKER_CONFIG);
-        KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+        SingleBrokerClusterProcesses.castellan(directory, BROKER_CONFIG)) {
       assertEquals(
           EXPECTED_TRANSCRIPT + AUTO_CREATED_TRANSCRIPT,
-          abbreviate(
-              testClient.run(ShareGroupDeadLetterPrinter.class, castellan.bootstrap(), "makes")),
+          abbreviate(ShareGroupDeadLetterPrinter.transcript(castellan.bootstrap(), true)),
           castellan.kafka()::output);
     }
   }
 
   @Test
   @FullMatrix
-  void apacheKafkaWritesExpectedDeadLetterRecords(@TempDir Path directory) {
+  void apacheKafkaWritesExpectedDeadLetterRecords(@TempDir Path directory) throws Exception {
     try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.kraft(
-                ApacheRelease.KAFKA_4_4_0, directory, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
-        KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
+        SingleBrokerClusterProcesses.kraft(
+            ApacheRelease.KAFKA_4_4_0, directory, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
       assertEquals(
           EXPECTED_TRANSCRIPT,
-          abbreviate(testClient.run(ShareGroupDeadLetterPrinter.class, apache.bootstrap())));
+          abbreviate(ShareGroupDeadLetterPrinter.transcript(apache.bootstrap(), false)));
     }
   }
 

@@ -1,14 +1,13 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.kafka.RawKafkaConnection.retry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.ApacheCliTool;
-import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -37,6 +36,8 @@ class TransactionErrorsParityTest {
   private static final short ADD_OFFSETS = 25;
   private static final short END_TXN = 26;
   private static final short TXN_OFFSET_COMMIT = 28;
+  private static final List<String> BROKER_CONFIG =
+      List.of("transaction.state.log.num.partitions=5");
 
   /**
    * The error codes that are retried. They mean that the coordinator is loading, unavailable or on
@@ -79,34 +80,24 @@ class TransactionErrorsParityTest {
 
   @Test
   void transactionErrorsMatchApacheKafka() throws Exception {
-    try (TempServerDirectories workspace = new TempServerDirectories("odd-transactions");
-        ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_4_1)) {
+    try (TempServerDirectories workspace = new TempServerDirectories("odd-transactions")) {
       if (CompatibilityMatrix.isFull()) {
         try (SingleBrokerClusterProcesses apache =
             SingleBrokerClusterProcesses.apache(
-                ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), List.of())) {
+                ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), BROKER_CONFIG)) {
           assertEquals(
-              String.join("\n", EXPECTED_RESPONSES), runScenario(apache, tools), "on Apache Kafka");
+              String.join("\n", EXPECTED_RESPONSES), runScenario(apache), "on Apache Kafka");
         }
       }
       try (SingleBrokerClusterProcesses castellan =
-          SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), List.of())) {
-        assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan, tools));
+          SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), BROKER_CONFIG)) {
+        assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan));
       }
     }
   }
 
-  private static String runScenario(SingleBrokerClusterProcesses servers, ApacheCliToolRunner tools)
-      throws IOException {
-    CliToolResult created =
-        tools.run(
-            ApacheCliTool.TOPICS,
-            "--bootstrap-server",
-            servers.bootstrap(),
-            "--create",
-            "--topic",
-            "t");
-    assertEquals(0, created.exitCode(), created::err);
+  private static String runScenario(SingleBrokerClusterProcesses servers) throws IOException {
+    RawProtocolTopicCreator.create(servers.kafkaPort(), "t");
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), servers.kafkaPort())) {
       return String.join("\n", new RawTransactionClient(socket).run());
     }
@@ -117,7 +108,7 @@ class TransactionErrorsParityTest {
    * so that the fields under test are the last bytes of each response.
    */
   private record RawTransactionClient(Socket socket) {
-    List<String> run() throws IOException {
+    List<String> run() {
       findCoordinators();
       List<String> transcript = new ArrayList<>();
       transcript.add("an empty id: " + init("", 1000).getShort());
@@ -164,20 +155,21 @@ class TransactionErrorsParityTest {
     }
 
     /** Waits until the offsets topic and the transaction state topic exist and have leaders. */
-    private void findCoordinators() throws IOException {
+    private void findCoordinators() {
       for (byte type = 0; type < 2; type++) {
         byte kind = type;
-        while (sendAndReceive(
-                    FIND_COORDINATOR,
-                    1,
-                    out -> {
-                      putString(out, coordinatorKey(kind));
-                      out.put(kind);
-                    })
-                .getShort(4)
-            != 0) {
-          Thread.onSpinWait();
-        }
+        Await.strictly(
+            "a coordinator",
+            () ->
+                sendAndReceive(
+                            FIND_COORDINATOR,
+                            1,
+                            out -> {
+                              putString(out, coordinatorKey(kind));
+                              out.put(kind);
+                            })
+                        .getShort(4)
+                    == 0);
       }
     }
 
@@ -189,7 +181,7 @@ class TransactionErrorsParityTest {
      * Sends InitProducerId. Returns the response buffer, whose next fields are the error code, the
      * producer id and the epoch.
      */
-    private ByteBuffer init(String id, int timeoutMs) throws IOException {
+    private ByteBuffer init(String id, int timeoutMs) {
       return sendWithRetries(
           INIT_PRODUCER_ID,
           1,
@@ -199,7 +191,7 @@ class TransactionErrorsParityTest {
           });
     }
 
-    private short end(int version, long producer, int epoch, boolean commit) throws IOException {
+    private short end(int version, long producer, int epoch, boolean commit) {
       return sendWithRetries(
               END_TXN,
               version,
@@ -210,7 +202,7 @@ class TransactionErrorsParityTest {
           .getShort();
     }
 
-    private short addGroup(long producer) throws IOException {
+    private short addGroup(long producer) {
       return sendWithRetries(
               ADD_OFFSETS,
               2,
@@ -223,55 +215,51 @@ class TransactionErrorsParityTest {
     }
 
     /** Sends AddPartitionsToTxn and returns the topics' error codes in request order. */
-    private String add(int version, String id, long producer, int epoch, String... topics)
-        throws IOException {
-      while (true) {
-        ByteBuffer response =
-            sendAndReceive(
-                ADD_PARTITIONS,
-                version,
-                out -> {
-                  putString(out, id);
-                  out.putLong(producer).putShort((short) epoch).putInt(topics.length);
-                  for (String topic : topics) {
-                    putString(out, topic);
-                    out.putInt(1).putInt(0);
-                  }
-                });
-        String errors = errors(response, topics);
-        if (RETRIABLE_ERRORS.stream()
-            .noneMatch(retriable -> errors.equals(String.valueOf(retriable)))) {
-          return errors;
-        }
-      }
+    private String add(int version, String id, long producer, int epoch, String... topics) {
+      return retry(
+          () -> {
+            ByteBuffer response =
+                sendAndReceive(
+                    ADD_PARTITIONS,
+                    version,
+                    out -> {
+                      putString(out, id);
+                      out.putLong(producer).putShort((short) epoch).putInt(topics.length);
+                      for (String topic : topics) {
+                        putString(out, topic);
+                        out.putInt(1).putInt(0);
+                      }
+                    });
+            return errors(response, topics);
+          },
+          errors -> RETRIABLE_ERRORS.stream().map(String::valueOf).anyMatch(errors::equals));
     }
 
-    private String offsets(long producer, String topic, int generation, String member)
-        throws IOException {
+    private short offsets(long producer, String topic, int generation, String member) {
       // TxnOffsetCommit v3 is the first version with a member id. It is a flexible version, so each
       // length is encoded as the length plus one.
-      short error;
-      do {
-        ByteBuffer response =
-            sendAndReceive(
-                TXN_OFFSET_COMMIT,
-                3,
-                out -> {
-                  out.put((byte) 0);
-                  putCompactString(out, "x");
-                  putCompactString(out, "g");
-                  out.putLong(producer).putShort((short) 1).putInt(generation);
-                  putCompactString(out, member);
-                  out.put((byte) 0).put((byte) 2);
-                  putCompactString(out, topic);
-                  out.put((byte) 2).putInt(0).putLong(5).putInt(-1).put((byte) 0);
-                  out.put((byte) 0).put((byte) 0).put((byte) 0);
-                });
-        // Skip the tagged fields, throttle time, topic count, topic name, partition count and
-        // partition index.
-        error = response.getShort(1 + 4 + 1 + 1 + topic.length() + 1 + 4);
-      } while (RETRIABLE_ERRORS.contains((int) error));
-      return String.valueOf(error);
+      return retry(
+          () -> {
+            ByteBuffer response =
+                sendAndReceive(
+                    TXN_OFFSET_COMMIT,
+                    3,
+                    out -> {
+                      out.put((byte) 0);
+                      putCompactString(out, "x");
+                      putCompactString(out, "g");
+                      out.putLong(producer).putShort((short) 1).putInt(generation);
+                      putCompactString(out, member);
+                      out.put((byte) 0).put((byte) 2);
+                      putCompactString(out, topic);
+                      out.put((byte) 2).putInt(0).putLong(5).putInt(-1).put((byte) 0);
+                      out.put((byte) 0).put((byte) 0).put((byte) 0);
+                    });
+            // Skip the tagged fields, throttle time, topic count, topic name, partition count and
+            // partition index.
+            return response.getShort(1 + 4 + 1 + 1 + topic.length() + 1 + 4);
+          },
+          error -> RETRIABLE_ERRORS.contains((int) error));
     }
 
     private static String errors(ByteBuffer response, String... topics) {
@@ -295,14 +283,10 @@ class TransactionErrorsParityTest {
      * Sends a request, retrying on retriable errors as clients do. Returns the response buffer,
      * positioned after the throttle time field.
      */
-    private ByteBuffer sendWithRetries(short api, int version, Consumer<ByteBuffer> body)
-        throws IOException {
-      while (true) {
-        ByteBuffer response = sendAndReceive(api, version, body).position(4);
-        if (!RETRIABLE_ERRORS.contains((int) response.getShort(4))) {
-          return response;
-        }
-      }
+    private ByteBuffer sendWithRetries(short api, int version, Consumer<ByteBuffer> body) {
+      return retry(
+          () -> sendAndReceive(api, version, body).position(4),
+          response -> RETRIABLE_ERRORS.contains((int) response.getShort(4)));
     }
 
     /** Sends a request and returns the response after its correlation id. */

@@ -1,5 +1,6 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.kafka.RawKafkaConnection.retry;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
@@ -84,7 +85,9 @@ class TransactionV2ParityTest {
         }
       }
       try (SingleBrokerClusterProcesses castellan =
-          SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), List.of())) {
+          SingleBrokerClusterProcesses.castellan(
+              workspace.directory("castellan"),
+              List.of("transaction.state.log.num.partitions=5"))) {
         assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan));
       }
     }
@@ -154,35 +157,35 @@ class TransactionV2ParityTest {
      * Sends InitProducerId and records its error code. The returned producer epoch is not recorded,
      * because Castellan returns an epoch that is one higher than Apache Kafka's.
      */
-    private void init(String label) throws IOException {
-      InitProducerId.Response response;
-      do {
-        response =
-            sendAndReceive(
-                ApiKey.INIT_PRODUCER_ID,
-                5,
-                new InitProducerId.Request(TRANSACTIONAL_ID, 60_000, -1, (short) -1),
-                InitProducerId.Response.class);
-      } while (RETRIABLE_ERRORS.contains(ErrorCode.forCode(response.errorCode())));
+    private void init(String label) {
+      InitProducerId.Response response =
+          retry(
+              () ->
+                  sendAndReceive(
+                      ApiKey.INIT_PRODUCER_ID,
+                      5,
+                      new InitProducerId.Request(TRANSACTIONAL_ID, 60_000, -1, (short) -1),
+                      InitProducerId.Response.class),
+              each -> RETRIABLE_ERRORS.contains(ErrorCode.forCode(each.errorCode())));
       producerId = response.producerId();
       transcript.add(label + ": " + ErrorCode.forCode(response.errorCode()));
     }
 
-    private void end(String label, int epoch, boolean committed) throws IOException {
-      EndTxn.Response response;
-      do {
-        response =
-            sendAndReceive(
-                ApiKey.END_TXN,
-                5,
-                new EndTxn.Request(TRANSACTIONAL_ID, producerId, (short) epoch, committed),
-                EndTxn.Response.class);
-      } while (RETRIABLE_ERRORS.contains(ErrorCode.forCode(response.errorCode())));
+    private void end(String label, int epoch, boolean committed) {
+      EndTxn.Response response =
+          retry(
+              () ->
+                  sendAndReceive(
+                      ApiKey.END_TXN,
+                      5,
+                      new EndTxn.Request(TRANSACTIONAL_ID, producerId, (short) epoch, committed),
+                      EndTxn.Response.class),
+              each -> RETRIABLE_ERRORS.contains(ErrorCode.forCode(each.errorCode())));
       transcript.add(
           label + ": " + ErrorCode.forCode(response.errorCode()) + " " + response.producerEpoch());
     }
 
-    private void add(String label, int epoch, boolean verifyOnly) throws IOException {
+    private void add(String label, int epoch, boolean verifyOnly) {
       AddPartitionsToTxn.Request.Transaction transaction =
           new AddPartitionsToTxn.Request.Transaction(
               TRANSACTIONAL_ID,
@@ -190,25 +193,27 @@ class TransactionV2ParityTest {
               (short) epoch,
               verifyOnly,
               List.of(new AddPartitionsToTxn.Request.Topic("t", List.of(0))));
-      ErrorCode error;
-      do {
-        AddPartitionsToTxn.Response response =
-            sendAndReceive(
-                ApiKey.ADD_PARTITIONS_TO_TXN,
-                5,
-                new AddPartitionsToTxn.Request(List.of(transaction), "", 0, (short) 0, List.of()),
-                AddPartitionsToTxn.Response.class);
-        error =
-            ErrorCode.forCode(
-                response
-                    .resultsByTransaction()
-                    .get(0)
-                    .topicResults()
-                    .get(0)
-                    .resultsByPartition()
-                    .get(0)
-                    .partitionErrorCode());
-      } while (RETRIABLE_ERRORS.contains(error));
+      ErrorCode error =
+          retry(
+              () -> {
+                AddPartitionsToTxn.Response response =
+                    sendAndReceive(
+                        ApiKey.ADD_PARTITIONS_TO_TXN,
+                        5,
+                        new AddPartitionsToTxn.Request(
+                            List.of(transaction), "", 0, (short) 0, List.of()),
+                        AddPartitionsToTxn.Response.class);
+                return ErrorCode.forCode(
+                    response
+                        .resultsByTransaction()
+                        .get(0)
+                        .topicResults()
+                        .get(0)
+                        .resultsByPartition()
+                        .get(0)
+                        .partitionErrorCode());
+              },
+              RETRIABLE_ERRORS::contains);
       transcript.add(label + ": " + error);
     }
 

@@ -26,7 +26,7 @@ class CuratorRecipesTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("curator");
   private static final int PORT = FreePorts.free();
   private static final ApacheCliToolRunner CLIENT =
-      ApacheCliToolRunner.withTestClients(ApacheRelease.CURATOR_5_9_0);
+      ApacheCliToolRunner.withTestClients(ApacheRelease.CURATOR_5_9_0).withSharedClassLoader();
 
   private static final List<ServerProcess> SERVERS = new ArrayList<>();
 

@@ -1,18 +1,19 @@
 package io.castellan.compat.libraries;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.testing.Await;
 import java.io.BufferedWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Drives an interactive command-line program, such as the ZooKeeper C client's shell, one command
  * at a time.
  */
 final class InteractiveShellDriver implements AutoCloseable {
-  private static final long TIMEOUT_SECONDS = 15;
 
   private final Process process;
   private final BufferedWriter input;
@@ -26,22 +27,15 @@ final class InteractiveShellDriver implements AutoCloseable {
   }
 
   /** Sends a command and reads output until it contains the expected text. */
-  void sendAndExpect(String command, String expectedOutput)
-      throws IOException, InterruptedException {
+  void sendAndExpect(String command, String expectedOutput) throws IOException {
     input.write(command + "\n");
     input.flush();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-    while (!unread.toString().contains(expectedOutput)) {
-      if (output.available() > 0) {
-        byte[] bytes = output.readNBytes(output.available());
-        unread.append(new String(bytes, StandardCharsets.UTF_8));
-      } else if (System.nanoTime() > deadline || !process.isAlive()) {
-        throw new AssertionError(
-            command + " did not produce the expected output. Received:\n" + unread);
-      } else {
-        TimeUnit.MILLISECONDS.sleep(2);
-      }
-    }
+    Await.eventually(
+        () -> {
+          unread.append(new String(output.readNBytes(output.available()), StandardCharsets.UTF_8));
+          assertTrue(
+              unread.indexOf(expectedOutput) >= 0, () -> command + " printed only:\n" + unread);
+        });
     unread.setLength(0);
   }
 

@@ -49,15 +49,19 @@ class SignedOAuthBearerCompatTest {
       List.of("expired", "wrong-signature", "wrong-audience", "wrong-issuer");
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("oauthbearer");
   private static final Path FILES = WORKSPACE.directory("files");
+  private static final ApacheCliToolRunner TOOLS =
+      new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2);
   private static final String BOOTSTRAP = "127.0.0.1:" + FreePorts.free();
 
   private static PublicJsonWebKey key;
+  private static PublicJsonWebKey otherKey;
   private static HttpServer provider;
   private static ServerProcess server;
 
   @BeforeAll
   static void start() throws Exception {
     key = newKey("first");
+    otherKey = newKey("other");
     provider = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     provider.createContext("/jwks", exchange -> respond(exchange, new JsonWebKeySet(key).toJson()));
     provider.createContext("/token", SignedOAuthBearerCompatTest::issueToken);
@@ -94,6 +98,7 @@ class SignedOAuthBearerCompatTest {
 
   @AfterAll
   static void stop() {
+    TOOLS.close();
     provider.stop(0);
     server.close();
     WORKSPACE.close();
@@ -142,17 +147,14 @@ class SignedOAuthBearerCompatTest {
                 "sasl.login.callback.handler.class=" + APACHE + "OAuthBearerLoginCallbackHandler",
                 "sasl.oauthbearer.token.endpoint.url=" + url("/token"),
                 "sasl.jaas.config=" + jaas(clientId)));
-    // Kafka's Java client registers its SASL provider for the whole JVM, so start a new JVM for
-    // each run of the tool.
-    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
-      return tools.run(
-          ApacheCliTool.TOPICS,
-          "--bootstrap-server",
-          BOOTSTRAP,
-          "--command-config",
-          config.toString(),
-          "--list");
-    }
+
+    return TOOLS.run(
+        ApacheCliTool.TOPICS,
+        "--bootstrap-server",
+        BOOTSTRAP,
+        "--command-config",
+        config.toString(),
+        "--list");
   }
 
   private static String jaas(String clientId) {
@@ -184,7 +186,7 @@ class SignedOAuthBearerCompatTest {
     signature.setPayload(claims.toJson());
     signature.setAlgorithmHeaderValue("RS256");
     signature.setKeyIdHeaderValue(key.getKeyId());
-    signature.setKey((clientId.equals("wrong-signature") ? newKey("other") : key).getPrivateKey());
+    signature.setKey((clientId.equals("wrong-signature") ? otherKey : key).getPrivateKey());
     return signature.getCompactSerialization();
   }
 
