@@ -1,6 +1,5 @@
 package io.castellan.compat.zk;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
@@ -27,22 +26,21 @@ class ContainerAndTtlNodesCompatTest {
 
   @ParameterizedTest
   @CsvSource({
-    "for ever, -Dznode.container.maxPerMinute=100000, ''",
-    "for a while, -Dznode.container.maxNeverUsedIntervalMs=1, ''",
-    "for ever, -Dznode.container.maxPerMinute=6000, emulate353TTLNodes=true"
+    "default, for ever, -Dznode.container.maxPerMinute=100000, ''",
+    "never-used, for a while, -Dznode.container.maxNeverUsedIntervalMs=1, ''",
+    "ttl-emulation, for ever, -Dznode.container.maxPerMinute=6000, emulate353TTLNodes=true"
   })
   void deletesEmptyContainersAndExpiredTtlNodesLikeApache(
-      String neverUsedRetention, String flag, String line) {
+      String name, String neverUsedRetention, String flag, String line) throws Exception {
     List<String> lines = new ArrayList<>(List.of("extendedTypesEnabled=true"));
     if (!line.isEmpty()) {
       lines.add(line);
     }
-    List<String> flags = List.of("-Dznode.container.checkIntervalMs=500", flag);
     try (ApacheAndCastellanZkServers servers =
-        new ApacheAndCastellanZkServers("containers", directory -> {}, lines, flags)) {
-      ApacheAndCastellanZkServers.ResultPair<List<String>> both =
-          servers.onBoth(port -> observeDeletions(port, neverUsedRetention));
-      assertEquals(String.join("\n", both.apache()), String.join("\n", both.castellan()));
+        new ApacheAndCastellanZkServers(
+            directory -> lines, "-Dznode.container.checkIntervalMs=500", flag)) {
+      servers.assertSameResults(
+          "containers-" + name, port -> observeDeletions(port, neverUsedRetention));
     }
   }
 
@@ -75,8 +73,8 @@ class ContainerAndTtlNodesCompatTest {
       // Create a marker container znode, delete its only child, and wait until the server deletes
       // the marker. That proves that the server has scanned for empty containers once more.
       session.exchange(
-          RawZkRequestFactory.create(19, "/marker", null, RawZkRequestFactory.OPEN, 4),
-          RawZkRequestFactory.create("/marker/x", ""));
+          RawZkRequestFactory.multi(
+              container("/marker"), RawZkRequestFactory.create("/marker/x", "")));
       session.exchange(RawZkRequestFactory.delete("/marker/x", -1));
       Await.until(
           "the next container check",

@@ -1,6 +1,5 @@
 package io.castellan.compat.zk;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -72,39 +71,28 @@ class ZkAuditLogCompatTest {
           RawZkRequestFactory.closeSession());
 
   @Test
-  void auditLogMatchesApache() {
+  void auditLogMatchesApache() throws Exception {
     try (ApacheAndCastellanZkServers servers =
-        new ApacheAndCastellanZkServers(
-            "audit",
-            directory -> {},
-            List.of("audit.enable=true", "extendedTypesEnabled=true"),
-            List.of())) {
-      servers.onBoth(ZkAuditLogCompatTest::runOperations);
-      Await.until(
-          "the audit lines for the deleted ephemeral nodes",
-          TIMEOUT,
-          () ->
-              lines(servers.outputs().apache()).stream()
-                          .filter(ZkAuditLogCompatTest::isEphemeralDeletion)
-                          .count()
-                      == EPHEMERAL_COUNT
-                  && lines(servers.outputs().castellan()).stream()
-                          .filter(ZkAuditLogCompatTest::isEphemeralDeletion)
-                          .count()
-                      == EPHEMERAL_COUNT);
-      servers.stop();
-      List<String> apache = lines(servers.outputs().apache());
-      List<String> castellan = lines(servers.outputs().castellan());
-      apache.forEach(System.out::println);
-      assertTrue(apache.size() > OPS.size(), "Apache ZooKeeper logged the operations");
-      assertEquals(String.join("\n", apache), String.join("\n", castellan));
+        new ApacheAndCastellanZkServers("audit.enable=true", "extendedTypesEnabled=true")) {
+      List<String> log = servers.assertSameOn("audit-log", ZkAuditLogCompatTest::auditLog);
+      assertTrue(log.size() > OPS.size(), "the operations were logged");
     }
   }
 
-  private static List<String> runOperations(int port) {
-    try (RawZkSession session = RawZkSession.open(port)) {
-      return session.exchange(OPS).lines();
+  private static List<String> auditLog(ApacheAndCastellanZkServers.Server server) {
+    try (RawZkSession session = RawZkSession.open(server.port())) {
+      session.exchange(OPS);
     }
+    Await.until(
+        "the audit lines for the deleted ephemeral nodes",
+        TIMEOUT,
+        () ->
+            lines(server.process().output()).stream()
+                    .filter(ZkAuditLogCompatTest::isEphemeralDeletion)
+                    .count()
+                == EPHEMERAL_COUNT);
+    server.process().stop();
+    return lines(server.process().output());
   }
 
   private static boolean isEphemeralDeletion(String line) {
@@ -112,15 +100,17 @@ class ZkAuditLogCompatTest {
   }
 
   /**
-   * Extracts the audit lines, masking session IDs and sorting the ephemeral deletions, whose order
-   * is undefined.
+   * Extracts the audit lines, masking session IDs and the server's user, and sorting the ephemeral
+   * deletions, whose order is undefined.
    */
   private static List<String> lines(String output) {
+    String serverUser = "user=" + System.getProperty("user.name") + "\toperation=";
     List<String> lines =
         Arrays.stream(output.split("\n", -1))
             .filter(line -> line.contains(LOGGER))
             .map(line -> line.replaceFirst(".*" + LOGGER + " (- )?", ""))
             .map(line -> line.replaceAll("session=0x\\p{XDigit}+", "session=0x1"))
+            .map(line -> line.replace(serverUser, "user=SERVER\toperation="))
             .toList();
     List<String> deletions =
         lines.stream().filter(ZkAuditLogCompatTest::isEphemeralDeletion).sorted().toList();

@@ -6,15 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.ZkAuthenticationProbe;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
-import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,9 +27,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ExtendWith(ProcessLeakCheck.class)
 class ZkAuthCompatTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("auth");
-  private static final int APACHE_PORT = FreePorts.free();
-  private static final int PORT = FreePorts.free();
-
   private static final List<String> LINES =
       List.of(
           "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
@@ -69,34 +60,31 @@ class ZkAuthCompatTest {
       };
       """;
 
-  private static final List<ServerProcess> SERVERS = new ArrayList<>();
+  private static ApacheAndCastellanZkServers servers;
   private static Path jaas = Path.of("");
 
   @BeforeAll
-  static void startBoth() throws IOException {
+  static void start() throws IOException {
     jaas = Files.writeString(WORKSPACE.directory("jaas").resolve("jaas.conf"), JAAS);
-    List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
-    jvm.add("-Djava.security.auth.login.config=" + jaas);
-    SERVERS.add(
-        ApacheServerLauncher.zooKeeper(
-            ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("apache"), APACHE_PORT, LINES, jvm));
-    SERVERS.add(
-        CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("castellan"), PORT, LINES, jvm));
+    servers =
+        new ApacheAndCastellanZkServers(
+            directory -> LINES, "-Djava.security.auth.login.config=" + jaas);
   }
 
   @AfterAll
-  static void stopBoth() {
-    SERVERS.forEach(ServerProcess::close);
+  static void stop() {
+    servers.close();
     WORKSPACE.close();
   }
 
   @ParameterizedTest
   @EnumSource(names = {"ZOOKEEPER_3_4_14", "ZOOKEEPER_3_9_6"})
-  void authenticationResultsMatchApache(ApacheRelease release) {
+  void authenticationResultsMatchApache(ApacheRelease release) throws Exception {
     try (ApacheCliToolRunner client = ApacheCliToolRunner.withTestClients(release)) {
-      String apache = transcript(client, APACHE_PORT);
+      String apache =
+          servers.assertSameTranscript(
+              "auth-client-" + release.version() + "-server", port -> transcript(client, port));
       assertTrue(apache.contains("> sasl as Bob\n[SyncConnected, SaslAuthenticated]"), apache);
-      CliTranscriptAssertions.assertEqual("> ", apache, transcript(client, PORT));
     }
   }
 

@@ -3,7 +3,6 @@ package io.castellan.compat.zk;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -21,8 +20,7 @@ class ZkCliTest {
 
   @BeforeAll
   static void start() {
-    servers =
-        new ApacheAndCastellanZkServers("zkcli", "extendedTypesEnabled=true", "enforceQuota=true");
+    servers = new ApacheAndCastellanZkServers("extendedTypesEnabled=true", "enforceQuota=true");
   }
 
   @AfterAll
@@ -32,11 +30,10 @@ class ZkCliTest {
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#zooKeeperShells")
-  void zkCliOutputMatchesApache(ApacheRelease release) {
+  void zkCliOutputMatchesApache(ApacheRelease release) throws Exception {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
-      ApacheAndCastellanZkServers.ResultPair<String> both =
-          servers.onBoth(port -> transcript(tools, port));
-      CliTranscriptAssertions.assertEqual("> ", both.apache(), both.castellan());
+      servers.assertSameTranscript(
+          "zkcli-" + release.version() + "-server", port -> transcript(tools, port));
     }
   }
 

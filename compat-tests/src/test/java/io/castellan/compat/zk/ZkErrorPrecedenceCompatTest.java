@@ -8,11 +8,7 @@ import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.RawZkSession;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -26,35 +22,31 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkErrorPrecedenceCompatTest {
-  private static final int MAX_EXAMPLES = 2;
+
   private static final String MALFORMED_SECTION = "unreadable";
 
   /**
-   * JVM options that disable the container check, which would otherwise delete expired TTL nodes
+   * A JVM option that disables the container check, which would otherwise delete expired TTL nodes
    * during a slow run and consume zxids.
    */
-  private static final List<String> DISABLE_CONTAINER_CLEANUP =
-      List.of("-Dznode.container.checkIntervalMs=" + Integer.MAX_VALUE);
+  private static final String DISABLE_CONTAINER_CLEANUP =
+      "-Dznode.container.checkIntervalMs=" + Integer.MAX_VALUE;
 
   /** A named group of ZooKeeper test requests. */
   private record Section(String name, List<RawZkRequest> ops) {}
 
   @ParameterizedTest
   @CsvSource({
-    "default config, ''",
-    "all features enabled, extendedTypesEnabled=true enforceQuota=true reconfigEnabled=true",
-    "3.5.3 TTL emulation, extendedTypesEnabled=true emulate353TTLNodes=true"
+    "default, ''",
+    "all-features, extendedTypesEnabled=true enforceQuota=true reconfigEnabled=true",
+    "ttl-emulation, extendedTypesEnabled=true emulate353TTLNodes=true"
   })
-  void reportsSameErrorAsApacheWhenRequestHasSeveralErrors(String name, String lines) {
+  void reportsSameErrorAsApacheWhenRequestHasSeveralErrors(String name, String lines)
+      throws Exception {
     List<String> more = lines.isEmpty() ? List.of() : List.of(lines.split(" "));
     try (ApacheAndCastellanZkServers servers =
-        new ApacheAndCastellanZkServers(
-            "order", directory -> {}, more, DISABLE_CONTAINER_CLEANUP)) {
-      List<Section> sections = sections();
-      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both =
-          servers.onBoth(port -> send(port, sections));
-      System.out.println(table(name, sections, both));
-      assertEquals(List.of(), differences(sections, both));
+        new ApacheAndCastellanZkServers(directory -> more, DISABLE_CONTAINER_CLEANUP)) {
+      servers.assertSameResults("errors-" + name, ZkErrorPrecedenceCompatTest::send);
     }
   }
 
@@ -110,105 +102,29 @@ class ZkErrorPrecedenceCompatTest {
         RawZkRequestFactory.setData("/t/p/there", null, -1));
   }
 
-  private static List<List<RawZkResponse>> send(int port, List<Section> sections) {
+  private static List<String> send(int port) {
     try (RawZkSession session = RawZkSession.open(port)) {
-      List<List<RawZkResponse>> responses = new ArrayList<>();
-      for (Section section : sections) {
+      List<String> lines = new ArrayList<>();
+      for (Section section : sections()) {
         RawZkSession.ExchangeResult result = session.exchange(section.ops);
-        responses.add(result.responses());
         assertEquals(
             section.ops.size() + " responses",
             result.responses().size() + " responses" + (result.closed() ? ", closed" : ""),
             section.name);
-      }
-      return responses;
-    }
-  }
-
-  /**
-   * Returns a few examples of each kind of difference between Apache ZooKeeper's and Castellan's
-   * responses.
-   */
-  private static List<String> differences(
-      List<Section> sections,
-      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both) {
-    Map<String, List<String>> differences = new LinkedHashMap<>();
-    for (int i = 0; i < sections.size(); i++) {
-      for (int j = 0; j < sections.get(i).ops.size(); j++) {
-        RawZkRequest op = sections.get(i).ops.get(j);
-        RawZkResponse apache = both.apache().get(i).get(j);
-        RawZkResponse castellan = both.castellan().get(i).get(j);
-        boolean same =
-            sections.get(i).name.equals(MALFORMED_SECTION)
-                ? isRejected(apache) == isRejected(castellan)
-                : apache.equals(castellan);
-        if (!same) {
-          differences
-              .computeIfAbsent(
-                  name(op) + ": " + outcome(apache) + " | " + outcome(castellan),
-                  k -> new ArrayList<>())
-              .add("\n  " + op + "\n    Apache:    " + apache + "\n    Castellan: " + castellan);
+        for (int i = 0; i < section.ops.size(); i++) {
+          RawZkResponse response = result.responses().get(i);
+          String outcome =
+              section.name.equals(MALFORMED_SECTION)
+                  ? "rejected=" + isRejected(response)
+                  : response.toString();
+          lines.add(section.ops.get(i) + " => " + outcome);
         }
       }
+      return lines;
     }
-    return differences.entrySet().stream()
-        .map(
-            kind ->
-                "\n"
-                    + kind.getKey()
-                    + ", "
-                    + kind.getValue().size()
-                    + " times"
-                    + kind.getValue().stream().limit(MAX_EXAMPLES).collect(Collectors.joining()))
-        .toList();
   }
 
   private static boolean isRejected(RawZkResponse response) {
     return response.error() != 0 || response.text().startsWith("[-1 ");
-  }
-
-  private static String name(RawZkRequest op) {
-    return op.label().split("[ \\[]", 2)[0];
-  }
-
-  /**
-   * Formats a table that shows, for each operation and error code, how often Apache ZooKeeper and
-   * Castellan returned that error.
-   */
-  private static String table(
-      String name,
-      List<Section> sections,
-      ApacheAndCastellanZkServers.ResultPair<List<List<RawZkResponse>>> both) {
-    Map<String, Map<String, int[]>> counts = new LinkedHashMap<>();
-    for (int i = 0; i < sections.size() - 1; i++) {
-      // The last group of test requests holds the malformed ones, so leave it out of the table.
-      for (int j = 0; j < sections.get(i).ops.size(); j++) {
-        RawZkRequest op = sections.get(i).ops.get(j);
-        Map<String, int[]> row = counts.computeIfAbsent(name(op), key -> new TreeMap<>());
-        row.computeIfAbsent(outcome(both.apache().get(i).get(j)), key -> new int[2])[0]++;
-        row.computeIfAbsent(outcome(both.castellan().get(i).get(j)), key -> new int[2])[1]++;
-      }
-    }
-    StringBuilder table =
-        new StringBuilder("\nOperations and errors, " + name + ": Apache | Castellan\n");
-    counts.forEach(
-        (op, row) -> {
-          table.append(String.format("%-22s", op));
-          row.forEach(
-              (error, count) ->
-                  table.append(String.format(" %s: %d|%d ", error, count[0], count[1])));
-          table.append('\n');
-        });
-    return table.toString();
-  }
-
-  private static String outcome(RawZkResponse response) {
-    if (response.error() != 0) {
-      return Integer.toString(response.error());
-    }
-    if (response.text().startsWith("[-1 ")) {
-      return "parts " + response.text().replaceAll("-1 err=(-?\\d+) -?\\d+", "$1");
-    }
-    return "ok";
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import io.castellan.testing.Await;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import javax.management.JMException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -66,23 +66,20 @@ class ZkJmxCompatTest {
           "ResponseCachingEnabled");
 
   @Test
-  // the sessions in the try-with-resources are never referenced; they stay open so that the MBeans
-  // report them
-  @SuppressWarnings("try")
-  void mbeansMatchApache() throws IOException, JMException {
-    try (ApacheAndCastellanZkServers servers = new ApacheAndCastellanZkServers("jmx")) {
-      ApacheAndCastellanZkServers.ResultPair<RawZkSession> sessions =
-          servers.onBoth(ZkJmxCompatTest::load);
-      try (RawZkSession apacheSession = sessions.apache();
-          RawZkSession castellanSession = sessions.castellan();
-          JmxClient apache = JmxClient.attach(servers.pids().apache(), BEANS);
-          JmxClient castellan = JmxClient.attach(servers.pids().castellan(), BEANS)) {
-        Await.until(
-            "Castellan's MBeans to be registered", TIMEOUT, () -> castellan.describe().size() > 60);
-        assertSameAttributes(apache.describe(), castellan.describe());
-        assertEquals(
-            apache.invoke("InMemoryDataTree", "approximateDataSize"),
-            castellan.invoke("InMemoryDataTree", "approximateDataSize"));
+  void mbeansMatchApache() throws Exception {
+    try (ApacheAndCastellanZkServers servers = new ApacheAndCastellanZkServers()) {
+      List<String> expected =
+          Recordings.lines(
+              ApacheAndCastellanZkServers.recording("mbeans"),
+              () -> describeApache(servers.apache()));
+      try (RawZkSession castellanSession = load(servers.castellan().port());
+          JmxClient castellan = JmxClient.attach(servers.castellan().process().pid(), BEANS)) {
+        Await.eventually(
+            "the same MBeans",
+            TIMEOUT,
+            () ->
+                ApacheAndCastellanZkServers.assertSameLines(
+                    expected, describe(castellan, Set.of()), "MBeans"));
         assertEquals(1, castellan.invoke("InMemoryDataTree", "countEphemerals"));
         castellan.invoke("name1=Connections", "terminateSession");
         assertTrue(castellanSession.awaitClose());
@@ -100,23 +97,30 @@ class ZkJmxCompatTest {
     }
   }
 
-  private static void assertSameAttributes(
-      Map<String, String> apache, Map<String, String> castellan) {
-    List<String> differences = new ArrayList<>();
-    Map<String, String> unmatched = new TreeMap<>(castellan);
-    apache.forEach(
-        (key, value) -> {
-          String name = key.substring(key.lastIndexOf('/') + 1);
-          String actual = unmatched.remove(key);
-          System.out.printf("%-100s Apache %-40s Castellan %s%n", key, value, actual);
-          if (APACHE_ONLY.containsKey(name)) {
-            assertEquals(null, actual, key);
-          } else if (actual == null || !comparable(name, actual).equals(comparable(name, value))) {
-            differences.add(key + ": Apache " + value + ", Castellan " + actual);
-          }
-        });
-    assertEquals(List.of(), differences);
-    assertEquals(Map.of(), unmatched, "attributes that only Castellan has");
+  // The session stays open so that the MBeans report it.
+  @SuppressWarnings("try")
+  private static List<String> describeApache(ApacheAndCastellanZkServers.Server server)
+      throws IOException, JMException {
+    try (RawZkSession session = load(server.port());
+        JmxClient beans = JmxClient.attach(server.process().pid(), BEANS)) {
+      return describe(beans, APACHE_ONLY.keySet());
+    }
+  }
+
+  private static List<String> describe(JmxClient beans, Set<String> omitted)
+      throws IOException, JMException {
+    List<String> lines = new ArrayList<>();
+    beans
+        .describe()
+        .forEach(
+            (key, value) -> {
+              String name = key.substring(key.lastIndexOf('/') + 1);
+              if (!omitted.contains(name)) {
+                lines.add(key + " " + comparable(name, value));
+              }
+            });
+    lines.add("approximateDataSize() = " + beans.invoke("InMemoryDataTree", "approximateDataSize"));
+    return lines;
   }
 
   /**

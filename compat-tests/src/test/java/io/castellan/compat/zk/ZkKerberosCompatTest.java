@@ -6,17 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.ZkAuthenticationProbe;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.EmbeddedKdc;
-import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
-import io.castellan.testing.FreePorts;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,7 +35,9 @@ class ZkKerberosCompatTest {
           Map.of("Server", SERVER, "Alice", "alice", "Worker", "worker/host7.castellan.example"));
 
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("kerberos");
-  private static final List<String> JVM = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+  private static final List<String> JVM = new ArrayList<>();
+  private static final ApacheCliToolRunner CLIENT =
+      ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
   private static final List<EmbeddedKdc> KDC = new ArrayList<>();
   private static Path jaas = Path.of("");
 
@@ -64,13 +59,14 @@ class ZkKerberosCompatTest {
 
   @AfterAll
   static void stopKdc() {
+    CLIENT.close();
     KDC.forEach(EmbeddedKdc::close);
     WORKSPACE.close();
   }
 
   @Test
-  void usesFullPrincipalNameByDefault() throws IOException {
-    String castellan = assertSameAsApache();
+  void usesFullPrincipalNameByDefault() throws Exception {
+    String castellan = assertSameAsApache("default");
     assertTrue(castellan.contains("31 sasl alice@" + EmbeddedKdc.REALM + ";"), castellan);
     assertTrue(
         castellan.contains("31 sasl worker/host7.castellan.example@" + EmbeddedKdc.REALM + ";"),
@@ -78,18 +74,21 @@ class ZkKerberosCompatTest {
   }
 
   @Test
-  void removesHostAndRealmFromPrincipalWhenConfigured() throws IOException {
+  void removesHostAndRealmFromPrincipalWhenConfigured() throws Exception {
     String castellan =
         assertSameAsApache(
-            "kerberos.removeHostFromPrincipal=true", "kerberos.removeRealmFromPrincipal=true");
+            "short-names",
+            "kerberos.removeHostFromPrincipal=true",
+            "kerberos.removeRealmFromPrincipal=true");
     assertTrue(castellan.contains("31 sasl alice;"), castellan);
     assertTrue(castellan.contains("31 sasl worker;"), castellan);
   }
 
   @Test
-  void appliesAuthToLocalRules() throws IOException {
+  void appliesAuthToLocalRules() throws Exception {
     String castellan =
         assertSameAsApache(
+            "rules",
             "kerberos.removeRealmFromPrincipal=true",
             "security.auth_to_local=RULE:[2:$1-of-$2@$0](worker-of-.*)s/@.*//  DEFAULT");
     assertTrue(castellan.contains("31 sasl alice;"), castellan);
@@ -98,40 +97,26 @@ class ZkKerberosCompatTest {
         castellan);
   }
 
-  private static String assertSameAsApache(String... naming) throws IOException {
+  private static String assertSameAsApache(String name, String... naming) throws Exception {
     List<String> lines = new ArrayList<>(List.of(naming));
     lines.add("authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider");
-    int port = FreePorts.free();
-    String apache;
-    try (ServerProcess server =
-        ApacheServerLauncher.zooKeeper(
-            ApacheRelease.ZOOKEEPER_3_9_6, WORKSPACE.directory("apache"), port, lines, JVM)) {
-      apache = transcript(port);
-      server.stop();
-    }
-    try (ServerProcess server =
-        CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("castellan"), port, lines, JVM)) {
-      String castellan = transcript(port);
-      CliTranscriptAssertions.assertEqual("> ", apache, castellan);
-      server.stop();
-      return castellan;
+    try (ApacheAndCastellanZkServers servers =
+        new ApacheAndCastellanZkServers(directory -> lines, JVM.toArray(String[]::new))) {
+      return servers.assertSameTranscript("kerberos-" + name, ZkKerberosCompatTest::transcript);
     }
   }
 
   private static String transcript(int port) {
     StringBuilder all = new StringBuilder();
-    try (ApacheCliToolRunner client =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
-      for (String section : List.of("Alice", "Worker")) {
-        CliToolResult run =
-            client.run(
-                ZkAuthenticationProbe.class.getName(),
-                List.of("127.0.0.1:" + port, "", jaas.toString(), section),
-                List.of(),
-                false);
-        assertEquals(0, run.exitCode(), () -> run.out() + run.err());
-        all.append(run.out());
-      }
+    for (String section : List.of("Alice", "Worker")) {
+      CliToolResult run =
+          CLIENT.run(
+              ZkAuthenticationProbe.class.getName(),
+              List.of("127.0.0.1:" + port, "", jaas.toString(), section),
+              List.of(),
+              false);
+      assertEquals(0, run.exitCode(), () -> run.out() + run.err());
+      all.append(run.out());
     }
     assertTrue(all.indexOf("[SyncConnected, SaslAuthenticated]") >= 0, all::toString);
     return all.toString();

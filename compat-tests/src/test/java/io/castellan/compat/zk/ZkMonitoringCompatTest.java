@@ -1,15 +1,18 @@
 package io.castellan.compat.zk;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,7 +23,9 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -29,6 +34,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -36,7 +42,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Compares Castellan's monitoring output with that of four Apache ZooKeeper releases. The
  * AdminServer responses and the {@code mntr} output are compared key by key, and the other
  * four-letter words line by line. Every metric that only Apache reports must be listed with a
- * reason in {@link KnownMissingZkMetrics}. The test also prints a table of the comparison.
+ * reason in {@link KnownMissingZkMetrics}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 // the try-with-resources variables are never referenced; they only need to stay open during the
@@ -72,6 +78,7 @@ class ZkMonitoringCompatTest {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
+  private static final String MONITOR = "/commands/monitor";
   private static final Pattern JSON_KEY = Pattern.compile("\"([^\"]+)\" : ");
   private static final Pattern MNTR = Pattern.compile("(?m)^(zk_\\w+)\t");
 
@@ -88,70 +95,91 @@ class ZkMonitoringCompatTest {
     "ZOOKEEPER_3_6_3, 3.9",
     "ZOOKEEPER_3_9_6, 3.9"
   })
-  void monitoringOutputMatchesApache(ApacheRelease release, String outputVersion) {
-    int apachePort = FreePorts.free();
-    int castellanPort = FreePorts.free();
-    int apacheAdminPort = FreePorts.free();
-    int castellanAdminPort = FreePorts.free();
-    try (TempServerDirectories workspace = new TempServerDirectories("administration");
-        ServerProcess apache =
-            ApacheServerLauncher.zooKeeper(
-                release,
-                workspace.directory("apache"),
-                apachePort,
-                lines(apacheAdminPort, outputVersion));
-        ServerProcess castellan =
-            CastellanProcessLauncher.zooKeeper(
-                workspace.directory("castellan"),
-                castellanPort,
-                lines(castellanAdminPort, outputVersion));
-        RawZkSession apacheSession = load(apachePort);
-        RawZkSession castellanSession = load(castellanPort)) {
-      String apacheMetrics = fourLetterWord(apachePort, "mntr");
-      String castellanMetrics = fourLetterWord(castellanPort, "mntr");
-      boolean hasMetricsProvider = outputVersion.equals("3.9");
-      if (hasMetricsProvider) {
-        compareMetrics(
-            release,
-            MNTR.matcher(apacheMetrics).results().map(key -> key.group(1)).toList(),
-            MNTR.matcher(castellanMetrics).results().map(key -> key.group(1)).toList());
-      } else {
-        assertEquals(
-            MNTR.matcher(apacheMetrics).results().map(key -> key.group(1)).toList(),
-            MNTR.matcher(castellanMetrics).results().map(key -> key.group(1)).toList());
-      }
-      // ZooKeeper 3.4 has no /zookeeper/config znode, so its data tree metrics differ from
-      // Castellan's
-      boolean sameTree = release != ApacheRelease.ZOOKEEPER_3_4_14;
-      assertEquals(values(apacheMetrics, sameTree), values(castellanMetrics, sameTree));
-      compare(
-          "envi",
-          keys(fourLetterWord(apachePort, "envi")),
-          keys(fourLetterWord(castellanPort, "envi")));
-      for (String word : WORDS) {
-        compare(
-            word,
-            shape(fourLetterWord(apachePort, word)),
-            shape(fourLetterWord(castellanPort, word)));
-      }
-      if (hasMetricsProvider) {
-        for (String command : commands(apacheAdminPort)) {
-          compareCommand(
-              release, command, get(apacheAdminPort, command), get(castellanAdminPort, command));
-        }
-      }
+  void monitoringOutputMatchesApache(
+      ApacheRelease release, String outputVersion, @TempDir Path directory) throws Exception {
+    Map<String, List<String>> apache =
+        sections(
+            Recordings.text(
+                "zookeeper/monitoring-" + release.version(),
+                () -> observeApache(release, outputVersion)));
+    List<String> commands =
+        apache.keySet().stream().filter(name -> name.matches("/commands/\\w+")).toList();
+    int port = FreePorts.free();
+    int adminPort = FreePorts.free();
+    try (ServerProcess server =
+        CastellanProcessLauncher.zooKeeper(directory, port, lines(adminPort, outputVersion))) {
+      Map<String, List<String>> castellan = sections(observe(release, port, adminPort, commands));
+      assertEquals(apache.keySet(), castellan.keySet());
+      apache.forEach(
+          (name, expected) ->
+              compareSection(release, name, expected, requireNonNull(castellan.get(name))));
       assertEquals(List.of(), differences);
     }
   }
 
-  private void compare(String where, Set<String> apache, Set<String> castellan) {
-    apache.stream()
-        .filter(line -> !castellan.contains(line))
-        .forEach(line -> addDifference(where, "-", line));
-    castellan.stream()
-        .filter(line -> !apache.contains(line))
-        .forEach(line -> addDifference(where, "+", line));
-    System.out.printf("%-14s %d of Apache's %d%n", where, castellan.size(), apache.size());
+  private String observeApache(ApacheRelease release, String outputVersion) {
+    int port = FreePorts.free();
+    int adminPort = FreePorts.free();
+    try (TempServerDirectories workspace = new TempServerDirectories("monitoring");
+        ServerProcess server =
+            ApacheServerLauncher.zooKeeper(
+                release, workspace.directory("apache"), port, lines(adminPort, outputVersion))) {
+      List<String> commands = new ArrayList<>();
+      if (release.isAtLeast(3, 6)) {
+        Await.until("the AdminServer", () -> commands.addAll(commands(adminPort)));
+      }
+      return observe(release, port, adminPort, commands);
+    }
+  }
+
+  /** Returns the parts of a server's output that are compared with a release, in named sections. */
+  private String observe(ApacheRelease release, int port, int adminPort, List<String> commands) {
+    Map<String, Collection<String>> output = new TreeMap<>();
+    try (RawZkSession session = load(port)) {
+      String metrics = fourLetterWord(port, "mntr");
+      List<String> names = MNTR.matcher(metrics).results().map(key -> key.group(1)).toList();
+      output.put("mntr", release.isAtLeast(3, 6) ? new TreeSet<>(names) : names);
+      // ZooKeeper 3.4 has no /zookeeper/config znode, so its data tree metrics differ.
+      output.put("mntr values", List.of(values(metrics, release.isAtLeast(3, 5)).toString()));
+      output.put("envi", keys(fourLetterWord(port, "envi")));
+      WORDS.forEach(word -> output.put(word, shape(fourLetterWord(port, word))));
+      for (String command : commands) {
+        String json = get(adminPort, command);
+        output.put(
+            command, command.equals(MONITOR) ? new TreeSet<>(jsonNames(json)) : jsonKeys(json));
+        if (release == ApacheRelease.ZOOKEEPER_3_9_6
+            && !command.equals(MONITOR)
+            && !command.endsWith("/environment")) {
+          output.put("lines of " + command, jsonShape(json));
+        }
+      }
+    }
+    StringBuilder text = new StringBuilder();
+    output.forEach(
+        (name, lines) -> text.append("> " + name + "\n" + String.join("\n", lines) + "\n"));
+    return text.toString();
+  }
+
+  private static Map<String, List<String>> sections(String text) {
+    Map<String, List<String>> sections = new TreeMap<>();
+    for (String section : text.substring(2).split("(?m)^> ", -1)) {
+      List<String> lines = section.lines().toList();
+      sections.put(lines.get(0), lines.subList(1, lines.size()));
+    }
+    return sections;
+  }
+
+  private void compareSection(
+      ApacheRelease release, String name, List<String> apache, List<String> castellan) {
+    if (name.equals(MONITOR) || (name.equals("mntr") && release.isAtLeast(3, 6))) {
+      compareMetrics(release, apache, castellan);
+    } else if (name.startsWith("/commands/")) {
+      apache.stream()
+          .filter(key -> !castellan.contains(key))
+          .forEach(key -> addDifference(name, "-", key));
+    } else if (!apache.equals(castellan)) {
+      differences.add(name + ": Apache " + apache + ", Castellan " + castellan);
+    }
   }
 
   private void addDifference(String where, String sign, String description) {
@@ -169,11 +197,6 @@ class ZkMonitoringCompatTest {
     for (String metric : all) {
       String reason = KnownMissingZkMetrics.reason(metric);
       boolean reportedByCastellan = reported.containsKey(metric);
-      System.out.printf(
-          "%-60s %-6s %s%n",
-          metric,
-          apacheNames.contains(metric) ? "Apache" : "",
-          reportedByCastellan ? "Castellan" : "not in Castellan: " + reason);
       if (apacheNames.contains(metric) && !reportedByCastellan && reason == null) {
         addDifference("mntr", "-", metric);
       } else if (reportedByCastellan && reason != null) {
@@ -191,21 +214,6 @@ class ZkMonitoringCompatTest {
       if (apacheNames.contains(KnownMissingZkMetrics.metricOf(name)) && !apache.contains(name)) {
         addDifference("mntr", "+", name);
       }
-    }
-  }
-
-  private void compareCommand(
-      ApacheRelease release, String command, String apache, String castellan) {
-    if (command.endsWith("/monitor")) {
-      compareMetrics(release, jsonNames(apache), jsonNames(castellan));
-    } else {
-      Set<String> missing = jsonKeys(apache);
-      missing.removeAll(jsonKeys(castellan));
-      missing.forEach(key -> addDifference(command, "-", key));
-      if (release == ApacheRelease.ZOOKEEPER_3_9_6 && !command.endsWith("/environment")) {
-        compare(command, jsonShape(apache), jsonShape(castellan));
-      }
-      System.out.printf("%-40s %d keys%n", command, jsonKeys(castellan).size());
     }
   }
 

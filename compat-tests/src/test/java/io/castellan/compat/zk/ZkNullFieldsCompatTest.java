@@ -1,7 +1,8 @@
 package io.castellan.compat.zk;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static io.castellan.compat.zk.ApacheAndCastellanZkServers.assertSameLines;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
@@ -28,10 +29,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -52,18 +56,21 @@ class ZkNullFieldsCompatTest {
           "authProvider.x509=" + PROVIDERS + "X509AuthenticationProvider");
 
   private static ApacheAndCastellanZkServers servers;
-  private static ApacheAndCastellanZkServers.ResultPair<List<String>> writes;
+  private static List<String> writes;
 
   @BeforeAll
-  static void start() {
-    servers = new ApacheAndCastellanZkServers("nulls", directory -> {}, CONFIG, List.of());
-    servers.onBoth(
-        port ->
-            run(
-                port,
-                List.of(
-                    List.of(RawZkRequestFactory.create(ZkNullRequestFieldCases.NODE, "data")))));
-    writes = servers.onBoth(port -> run(port, ZkNullRequestFieldCases.writes()));
+  static void start() throws Exception {
+    servers = new ApacheAndCastellanZkServers(directory -> CONFIG);
+    writes =
+        servers.assertSameResults(
+            "nulls-writes",
+            port -> {
+              run(
+                  port,
+                  List.of(
+                      List.of(RawZkRequestFactory.create(ZkNullRequestFieldCases.NODE, "data"))));
+              return run(port, ZkNullRequestFieldCases.writes());
+            });
   }
 
   @AfterAll
@@ -71,23 +78,30 @@ class ZkNullFieldsCompatTest {
     servers.close();
   }
 
+  /** The order is fixed, because each scenario continues the zxids of those before it. */
+  @TestFactory
+  Stream<DynamicTest> responsesMatchApache() {
+    return Stream.of(
+        dynamicTest("other requests", this::responsesToNonWriteRequestsWithNullFieldsMatchApache),
+        dynamicTest("multi read", this::multiReadIgnoresWatchFlags),
+        dynamicTest("wchp", this::wchpCommandPrintsNullForWatchAddedWithNullPath),
+        dynamicTest("password", this::connectRequestWithNullPasswordMatchesApache),
+        dynamicTest("unusual ids", this::responsesToUnusualAuthCredentialsAndAclIdsMatchApache));
+  }
+
   @Test
-  void writeRequestsWithNullFieldsMatchApache() {
-    assertSameLines(writes.apache(), writes.castellan());
+  void acceptsAuthAclWithNullId() {
     assertTrue(
-        writes.castellan().stream()
+        writes.stream()
             .anyMatch(line -> line.contains("scheme=auth, id=null") && line.contains("err=0")));
   }
 
-  @Test
-  void responsesToNonWriteRequestsWithNullFieldsMatchApache() {
-    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
-        servers.onBoth(port -> run(port, ZkNullRequestFieldCases.others()));
-    assertSameLines(both.apache(), both.castellan());
+  private void responsesToNonWriteRequestsWithNullFieldsMatchApache() throws Exception {
+    servers.assertSameResults(
+        "nulls-other-requests", port -> run(port, ZkNullRequestFieldCases.others()));
   }
 
-  @Test
-  void multiReadIgnoresWatchFlags() {
+  private void multiReadIgnoresWatchFlags() throws Exception {
     List<RawZkRequest> ops =
         List.of(
             RawZkRequestFactory.create("/unwatched", "data"),
@@ -96,14 +110,12 @@ class ZkNullFieldsCompatTest {
                 RawZkRequestFactory.read(8, "/unwatched", true)),
             RawZkRequestFactory.setData("/unwatched", null, -1),
             RawZkRequestFactory.create("/unwatched/child", "data"));
-    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
-        servers.onBoth(port -> run(port, List.of(ops)));
-    assertSameLines(both.apache(), both.castellan());
+    servers.assertSameResults("nulls-multi-read", port -> run(port, List.of(ops)));
   }
 
-  @Test
-  void wchpCommandPrintsNullForWatchAddedWithNullPath() {
+  private void wchpCommandPrintsNullForWatchAddedWithNullPath() throws Exception {
     servers.assertSameResults(
+        "nulls-wchp",
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
             session.exchange(RawZkRequestFactory.addWatch(null, 0));
@@ -117,9 +129,9 @@ class ZkNullFieldsCompatTest {
         });
   }
 
-  @Test
-  void connectRequestWithNullPasswordMatchesApache() {
+  private void connectRequestWithNullPasswordMatchesApache() throws Exception {
     servers.assertSameResults(
+        "nulls-password",
         port -> {
           try (RawZkSession existing = RawZkSession.open(port)) {
             return List.of(connect(port, 0), connect(port, existing.id()));
@@ -127,8 +139,7 @@ class ZkNullFieldsCompatTest {
         });
   }
 
-  @Test
-  void responsesToUnusualAuthCredentialsAndAclIdsMatchApache() {
+  private void responsesToUnusualAuthCredentialsAndAclIdsMatchApache() throws Exception {
     List<List<RawZkRequest>> cases = new ArrayList<>();
     for (String scheme : List.of("digest", "ip", "sasl", "x509", "ensemble")) {
       for (String credentials : List.of("blue", ":", "::", ":secret", "user:", "a:b:c")) {
@@ -150,9 +161,7 @@ class ZkNullFieldsCompatTest {
             "ip:::1")) {
       cases.add(List.of(RawZkRequestFactory.create(1, "/id-", null, List.of(id + ":31"), 2)));
     }
-    ApacheAndCastellanZkServers.ResultPair<List<String>> both =
-        servers.onBoth(port -> run(port, cases));
-    assertSameLines(both.apache(), both.castellan());
+    servers.assertSameResults("nulls-unusual-ids", port -> run(port, cases));
   }
 
   @Test
@@ -199,7 +208,7 @@ class ZkNullFieldsCompatTest {
             castellan.output().matches("(?s).*snapshot\\.[1-9a-f][0-9a-f]* zxid=.*"),
             castellan::output);
         assertSameLines(
-            withoutHeaderZxids(expected), withoutHeaderZxids(run(port, List.of(reads))));
+            withoutHeaderZxids(expected), withoutHeaderZxids(run(port, List.of(reads))), "reads");
         assertTrue(
             ReadinessProbe.fourLetterWord(port, "mntr")
                 .contains("zk_digest_mismatches_count\t0\n"));
@@ -224,7 +233,7 @@ class ZkNullFieldsCompatTest {
       ensemble.start(releases);
       ensemble.awaitLeader(2);
       List<String> results = run(ensemble.port(1), ZkNullRequestFieldCases.writes());
-      assertSameLines(withoutZxids(writes.apache()), withoutZxids(results));
+      assertSameLines(withoutZxids(writes), withoutZxids(results), "writes");
       assertTrue(DataTreeDigestComparer.agree(ensemble.ports()));
     }
   }
@@ -285,12 +294,5 @@ class ZkNullFieldsCompatTest {
     return withoutHeaderZxids(lines).stream()
         .map(line -> line.replaceAll("c=\\d+ m=\\d+ p=\\d+", ""))
         .toList();
-  }
-
-  private static void assertSameLines(List<String> apache, List<String> castellan) {
-    for (int i = 0; i < Math.min(apache.size(), castellan.size()); i++) {
-      assertEquals(apache.get(i), castellan.get(i), "request " + i);
-    }
-    assertEquals(apache.size(), castellan.size());
   }
 }

@@ -1,6 +1,5 @@
 package io.castellan.compat.zk;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -17,9 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -38,30 +35,19 @@ class ZkReconfigValidationCompatTest {
   private static final String TWO_VOTERS = "server.2=127.0.0.1:1:2;3,server.3=127.0.0.1:4:5;6,";
   private static final String OBSERVER = "server.2=127.0.0.1:1:2:observer;3";
 
-  private final Map<Path, String> ownPorts = new HashMap<>();
-
   @Test
-  void reconfigResponsesAndConfigFilesMatchApache() {
+  void reconfigResponsesAndConfigFilesMatchApache() throws Exception {
     try (ApacheAndCastellanZkServers servers =
-        new ApacheAndCastellanZkServers(
-            "reconfig",
-            this::prepare,
-            "reconfigEnabled=true",
-            "standaloneEnabled=false",
-            "initLimit=10",
-            "syncLimit=5",
-            "dynamicConfigFile=zoo.cfg.dynamic",
-            "DigestAuthenticationProvider.superDigest=super:xQJmxLMiHGwaqBvst5y6rkB6HQs=")) {
-      servers.assertSameResults(ZkReconfigValidationCompatTest::sendRequests);
-      List<Map<String, String>> files = ownPorts.keySet().stream().map(this::files).toList();
-      assertTrue(files.get(0).containsKey("zoo.cfg.dynamic.100000000"), () -> "" + files.get(0));
-      assertEquals(files.get(0), files.get(1));
+        new ApacheAndCastellanZkServers(ZkReconfigValidationCompatTest::configure)) {
+      servers.assertSameResults("reconfig-responses", ZkReconfigValidationCompatTest::sendRequests);
+      List<String> files =
+          servers.assertSameOn("reconfig-files", server -> files(server.directory()));
+      assertTrue(files.contains("> zoo.cfg.dynamic.100000000"), files::toString);
     }
   }
 
-  private void prepare(Path directory) {
+  private static List<String> configure(Path directory) {
     String ports = FreePorts.free() + ":" + FreePorts.free();
-    ownPorts.put(directory, ports);
     try {
       Files.createDirectories(directory.resolve("data"));
       Files.writeString(directory.resolve("data/myid"), "1");
@@ -69,6 +55,13 @@ class ZkReconfigValidationCompatTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    return List.of(
+        "reconfigEnabled=true",
+        "standaloneEnabled=false",
+        "initLimit=10",
+        "syncLimit=5",
+        "dynamicConfigFile=zoo.cfg.dynamic",
+        "DigestAuthenticationProvider.superDigest=super:xQJmxLMiHGwaqBvst5y6rkB6HQs=");
   }
 
   private static List<String> sendRequests(int port) {
@@ -141,15 +134,18 @@ class ZkReconfigValidationCompatTest {
   }
 
   /** Returns the normalized entries of each config file in the directory. */
-  private Map<String, String> files(Path directory) {
-    Map<String, String> files = new TreeMap<>();
+  private static List<String> files(Path directory) {
+    List<String> files = new ArrayList<>();
     try (Stream<Path> all = Files.list(directory)) {
-      for (Path file : all.filter(f -> f.getFileName().toString().startsWith("zoo")).toList()) {
+      for (Path file :
+          all.filter(f -> f.getFileName().toString().startsWith("zoo")).sorted().toList()) {
         Properties entries = new Properties();
         entries.load(new StringReader(Files.readString(file)));
         entries.remove("clientPort");
-        String text = new TreeMap<>(entries).toString().replace(directory.toString(), "…");
-        files.put(file.getFileName().toString(), withoutOwnPorts(text));
+        files.add("> " + file.getFileName());
+        for (Object entry : new TreeMap<>(entries).entrySet()) {
+          files.add(withoutOwnPorts(entry.toString().replace(directory.toString(), "DIR")));
+        }
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

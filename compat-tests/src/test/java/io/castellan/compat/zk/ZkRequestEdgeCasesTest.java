@@ -1,5 +1,7 @@
 package io.castellan.compat.zk;
 
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
+
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.JuteRequestBytesBuilder;
 import io.castellan.compat.raw.RawZkRequest;
@@ -12,9 +14,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -42,7 +47,7 @@ class ZkRequestEdgeCasesTest {
 
   @BeforeAll
   static void start() {
-    servers = new ApacheAndCastellanZkServers("odd");
+    servers = new ApacheAndCastellanZkServers();
   }
 
   @AfterAll
@@ -50,10 +55,21 @@ class ZkRequestEdgeCasesTest {
     servers.close();
   }
 
+  /** The order is fixed, because each scenario continues the zxids of those before it. */
+  @TestFactory
+  Stream<DynamicTest> responsesMatchApache() {
+    return Stream.of(
+        dynamicTest("opcodes", this::closesConnectionOnUnknownOpcode),
+        dynamicTest("large frames", this::acceptsFramesUpToJuteMaxBuffer),
+        dynamicTest("large multis", this::executesMultisWithTensOfThousandsOfOperations),
+        dynamicTest("large acls", this::storesAclsWithTenThousandEntries),
+        dynamicTest("long paths", this::responsesForVeryDeepAndVeryLongPathsMatchApache));
+  }
+
   /** Sends each opcode except {@link #EXCLUDED_OPCODES} on a separate connection. */
-  @Test
-  void closesConnectionOnUnknownOpcode() {
+  private void closesConnectionOnUnknownOpcode() throws Exception {
     servers.assertSameResults(
+        "requests-opcodes",
         port -> {
           List<String> lines = new ArrayList<>();
           for (int type = -12; type <= 110; type++) {
@@ -82,9 +98,9 @@ class ZkRequestEdgeCasesTest {
   }
 
   /** Sends frames just below, at and above jute.maxbuffer. */
-  @Test
-  void acceptsFramesUpToJuteMaxBuffer() {
+  private void acceptsFramesUpToJuteMaxBuffer() throws Exception {
     servers.assertSameResults(
+        "requests-large-frames",
         port -> {
           List<String> lines = new ArrayList<>();
           int overheadBytes =
@@ -122,10 +138,10 @@ class ZkRequestEdgeCasesTest {
         });
   }
 
-  @Test
-  void executesMultisWithTensOfThousandsOfOperations() {
+  private void executesMultisWithTensOfThousandsOfOperations() throws Exception {
     int count = 50_000;
     servers.assertSameResults(
+        "requests-large-multis",
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
             List<String> lines =
@@ -186,8 +202,7 @@ class ZkRequestEdgeCasesTest {
         .toList();
   }
 
-  @Test
-  void storesAclsWithTenThousandEntries() {
+  private void storesAclsWithTenThousandEntries() throws Exception {
     List<String> acl =
         IntStream.range(0, 10_000)
             .mapToObj(i -> "ip:10." + i / 250 + "." + i % 250 + ".0/24:" + (1 + i % 31))
@@ -198,6 +213,7 @@ class ZkRequestEdgeCasesTest {
     List<String> invalid = new ArrayList<>(acl);
     invalid.add("nonsense:x:31");
     servers.assertSameResults(
+        "requests-large-acls",
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
             List<String> lines = new ArrayList<>();
@@ -223,9 +239,9 @@ class ZkRequestEdgeCasesTest {
         });
   }
 
-  @Test
-  void responsesForVeryDeepAndVeryLongPathsMatchApache() {
+  private void responsesForVeryDeepAndVeryLongPathsMatchApache() throws Exception {
     servers.assertSameResults(
+        "requests-long-paths",
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
             List<RawZkRequest> ops = new ArrayList<>();
@@ -261,11 +277,15 @@ class ZkRequestEdgeCasesTest {
 
   /** A sequential node's suffix is its parent's cversion, which is an int and so can overflow. */
   @Test
-  void sequenceNumbersAndVersionsOverflowLikeApache() {
+  void sequenceNumbersAndVersionsOverflowLikeApache() throws Exception {
     try (ApacheAndCastellanZkServers overflowing =
         new ApacheAndCastellanZkServers(
-            "overflow", ZkCounterOverflowFixture::writeLog, "snapshot.trust.empty=true")) {
+            directory -> {
+              ZkCounterOverflowFixture.writeLog(directory);
+              return List.of("snapshot.trust.empty=true");
+            })) {
       overflowing.assertSameResults(
+          "requests-overflow",
           port -> {
             try (RawZkSession session = RawZkSession.open(port)) {
               List<String> lines = new ArrayList<>();

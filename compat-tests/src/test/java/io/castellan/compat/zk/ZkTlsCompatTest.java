@@ -6,20 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.SelfSignedKeyStore;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -35,19 +33,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ZkTlsCompatTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("tls");
   private static final Path KEYS = WORKSPACE.directory("keys");
-  private static final int APACHE_PORT = FreePorts.free();
-  private static final int APACHE_TLS_PORT = FreePorts.free();
-  private static final int PORT = FreePorts.free();
-  private static final int TLS_PORT = FreePorts.free();
-  private static final int APACHE_ADMIN_PORT = FreePorts.free();
-  private static final int ADMIN_PORT = FreePorts.free();
-  private static final List<ServerProcess> SERVERS = new ArrayList<>();
+  private static final Map<Path, SecurePorts> PORTS = new HashMap<>();
   private static final List<String> BOB = new ArrayList<>();
   private static SelfSignedKeyStore bob = new SelfSignedKeyStore(KEYS);
   private static Path trust = KEYS;
+  private static ApacheAndCastellanZkServers servers;
+
+  private record SecurePorts(int client, int admin) {}
 
   @BeforeAll
-  static void startBoth() {
+  static void start() {
     SelfSignedKeyStore server = SelfSignedKeyStore.generate(KEYS, "server");
     bob = SelfSignedKeyStore.generate(KEYS, "bob");
     trust = SelfSignedKeyStore.writeTrustStore(KEYS.resolve("trust.p12"), server, bob);
@@ -70,25 +65,18 @@ class ZkTlsCompatTest {
             "admin.forceHttps=true",
             "ssl.quorum.keyStore.location=" + server.writePem(),
             "ssl.quorum.trustStore.location=" + server.writePem());
-    SERVERS.add(
-        ApacheServerLauncher.zooKeeper(
-            ApacheRelease.ZOOKEEPER_3_9_6,
-            WORKSPACE.directory("apache"),
-            APACHE_PORT,
-            withPorts(lines, APACHE_TLS_PORT, APACHE_ADMIN_PORT),
-            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
-    SERVERS.add(
-        CastellanProcessLauncher.zooKeeper(
-            WORKSPACE.directory("castellan"),
-            PORT,
-            withPorts(lines, TLS_PORT, ADMIN_PORT),
-            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
+    servers = new ApacheAndCastellanZkServers(directory -> withPorts(lines, ports(directory)));
   }
 
-  private static List<String> withPorts(List<String> lines, int tlsPort, int adminPort) {
+  private static SecurePorts ports(Path server) {
+    return PORTS.computeIfAbsent(
+        server, key -> new SecurePorts(FreePorts.free(), FreePorts.free()));
+  }
+
+  private static List<String> withPorts(List<String> lines, SecurePorts ports) {
     List<String> all = new ArrayList<>(lines);
-    all.add("secureClientPort=" + tlsPort);
-    all.add("admin.serverPort=" + adminPort);
+    all.add("secureClientPort=" + ports.client());
+    all.add("admin.serverPort=" + ports.admin());
     return all;
   }
 
@@ -102,48 +90,58 @@ class ZkTlsCompatTest {
   }
 
   @AfterAll
-  static void stopBoth() {
-    SERVERS.forEach(ServerProcess::close);
+  static void stop() {
+    servers.close();
     WORKSPACE.close();
   }
 
   @ParameterizedTest
   @EnumSource(names = {"ZOOKEEPER_3_5_10", "ZOOKEEPER_3_9_6"})
-  void authenticatesClientsByCertificate(ApacheRelease release) {
+  void authenticatesClientsByCertificate(ApacheRelease release) throws Exception {
     try (ApacheCliToolRunner bob = new ApacheCliToolRunner(release).withJvmOptions(BOB)) {
-      String apache = transcript(bob, APACHE_TLS_PORT);
-      assertTrue(apache.contains("'x509,'CN=bob"), apache);
-      CliTranscriptAssertions.assertEqual("> ", apache, transcript(bob, TLS_PORT));
-      CliTranscriptAssertions.assertEqual(
-          "> ", transcript(bob, APACHE_PORT), transcript(bob, PORT));
+      String root = "/" + release.id();
+      List<String> lines =
+          servers.assertSameOn(
+              "tls-client-" + release.version() + "-server",
+              server ->
+                  (transcript(bob, ports(server.directory()).client(), root)
+                          + transcript(bob, server.port(), root + "-both"))
+                      .lines()
+                      .toList());
+      assertTrue(lines.contains("'x509,'CN=bob"), lines::toString);
     }
   }
 
   @Test
-  void servesFourLetterWordsAndAdminServerOverTls() throws IOException {
+  void servesFourLetterWordsAndAdminServerOverTls() throws Exception {
+    Recordings.assertMatch(
+        ApacheAndCastellanZkServers.recording("tls-monitoring"),
+        "> ",
+        () -> monitor(servers.apache()),
+        () -> monitor(servers.castellan()));
+    int port = ports(servers.castellan().directory()).client();
+    assertTrue(bob.sendOverTls(trust, port, "conf").contains("secureClientPort=" + port + "\n"));
+  }
+
+  /** Checks a server's monitoring endpoints, and returns its four-letter words' output. */
+  private static String monitor(ApacheAndCastellanZkServers.Server server) throws IOException {
+    SecurePorts ports = ports(server.directory());
+    StringBuilder transcript = new StringBuilder();
     for (String word : List.of("ruok", "isro", "srvr")) {
-      String apache = bob.sendOverTls(trust, APACHE_TLS_PORT, word);
-      assertEquals(
-          withoutCounters(apache), withoutCounters(bob.sendOverTls(trust, TLS_PORT, word)));
-      assertEquals(
-          withoutCounters(apache), withoutCounters(ReadinessProbe.fourLetterWord(PORT, word)));
+      String output = withoutCounters(bob.sendOverTls(trust, ports.client(), word));
+      assertEquals(output, withoutCounters(ReadinessProbe.fourLetterWord(server.port(), word)));
+      transcript.append("> " + word + "\n" + output + "\n");
     }
-    assertTrue(
-        bob.sendOverTls(trust, TLS_PORT, "conf").contains("secureClientPort=" + TLS_PORT + "\n"));
-    for (int port : List.of(APACHE_PORT, PORT)) {
-      // zk_non_mtls_local_conn_count counts the client connections that do not use TLS
-      String metrics = ReadinessProbe.fourLetterWord(port, "mntr");
-      assertTrue(metrics.matches("(?s).*\nzk_non_mtls_local_conn_count\t[1-9].*"), metrics);
-    }
+    // zk_non_mtls_local_conn_count counts the client connections that do not use TLS
+    String metrics = ReadinessProbe.fourLetterWord(server.port(), "mntr");
+    assertTrue(metrics.matches("(?s).*\nzk_non_mtls_local_conn_count\t[1-9].*"), metrics);
     String request = "GET /commands/ruok HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
-    for (int port : List.of(APACHE_ADMIN_PORT, ADMIN_PORT)) {
-      String response = bob.sendOverTls(trust, port, request);
-      assertTrue(response.startsWith("HTTP/1.1 200 OK\r\n"), response);
-      assertTrue(
-          response.contains("Strict-Transport-Security: max-age=86400; includeSubDomains"),
-          response);
-      assertTrue(response.replace(" ", "").contains("\"command\":\"ruok\""), response);
-    }
+    String response = bob.sendOverTls(trust, ports.admin(), request);
+    assertTrue(response.startsWith("HTTP/1.1 200 OK\r\n"), response);
+    assertTrue(
+        response.contains("Strict-Transport-Security: max-age=86400; includeSubDomains"), response);
+    assertTrue(response.replace(" ", "").contains("\"command\":\"ruok\""), response);
+    return transcript.toString();
   }
 
   /**
@@ -155,9 +153,7 @@ class ZkTlsCompatTest {
         "(?m)^(Zookeeper version|Latency|Received|Sent|Connections|Zxid|Node).*$", "$1");
   }
 
-  private static String transcript(ApacheCliToolRunner client, int port) {
-    String root =
-        "/" + client.release().id() + (port == PORT || port == APACHE_PORT ? "-both" : "");
+  private static String transcript(ApacheCliToolRunner client, int port, String root) {
     String output =
         ZkCliOutputNormalizer.of(
             client.runInteractive(

@@ -1,6 +1,7 @@
 package io.castellan.compat.zk;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
@@ -8,13 +9,12 @@ import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.RawZkSession;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -23,20 +23,30 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkWatchCompatTest {
-  private static final Map<Integer, String> EVENTS =
-      Map.of(1, "created", 2, "deleted", 3, "data", 4, "children");
   private static final int[] CHECKED_KINDS = {1, 2, 3, 4, 5};
 
   private static ApacheAndCastellanZkServers servers;
 
   @BeforeAll
   static void start() {
-    servers = new ApacheAndCastellanZkServers("watches");
+    servers = new ApacheAndCastellanZkServers();
   }
 
   @AfterAll
   static void stop() {
     servers.close();
+  }
+
+  /** The order is fixed, because each scenario continues the zxids of those before it. */
+  @TestFactory
+  Stream<DynamicTest> watchesMatchApache() {
+    return Stream.of(
+        dynamicTest("own write", this::deliversWatchEventBeforeResponseToOwnWrite),
+        dynamicTest("session close", this::firesWatchesForEphemeralNodesOnSessionClose),
+        dynamicTest("no permission", this::suppressesEventsWithoutReadPermission),
+        dynamicTest("removal", this::removeWatchesRemovesOnlyRequestedType),
+        dynamicTest("reconnect", this::setWatchesFiresMissedEventsAndRestoresOtherWatches),
+        dynamicTest("every change", this::firesSameEventsInSameOrderAsApache));
   }
 
   /** The ways to register a watch. */
@@ -161,17 +171,11 @@ class ZkWatchCompatTest {
     return kinds;
   }
 
-  @Test
-  void firesSameEventsInSameOrderAsApache() {
-    Map<String, Map<String, String>> table = new LinkedHashMap<>();
-    try {
-      servers.assertSameResults(port -> runMatrix(port, table));
-    } finally {
-      System.out.println(text(table));
-    }
+  private void firesSameEventsInSameOrderAsApache() throws Exception {
+    servers.assertSameResults("watches-every-change", ZkWatchCompatTest::runMatrix);
   }
 
-  private static List<String> runMatrix(int port, Map<String, Map<String, String>> table) {
+  private static List<String> runMatrix(int port) {
     try (RawZkSession actor = RawZkSession.open(port);
         RawZkSession watcher = RawZkSession.open(port)) {
       List<String> lines = new ArrayList<>();
@@ -186,21 +190,12 @@ class ZkWatchCompatTest {
           }
           lines.addAll(
               watcher.exchange(kinds.stream().map(kind -> kind.at(path)).toList()).lines());
-          List<RawZkResponse> received = new ArrayList<>();
           for (RawZkRequest op : scenario.ops) {
             lines.addAll(actor.exchange(op).lines());
-            List<RawZkResponse> latest =
-                watcher.exchange(RawZkRequestFactory.sync("/")).responses();
-            received.addAll(latest);
-            lines.addAll(latest.stream().map(RawZkResponse::toString).toList());
+            lines.addAll(watcher.exchange(RawZkRequestFactory.sync("/")).lines());
           }
           lines.addAll(watcher.exchange(checks(path)).lines());
           lines.addAll(watcher.exchange(RawZkRequestFactory.removeWatches(path, 3)).lines());
-          if (kinds.size() == 1) {
-            table
-                .computeIfAbsent(scenario.name, key -> new LinkedHashMap<>())
-                .merge(kinds.get(0).toString(), events(received, path), ZkWatchCompatTest::merged);
-          }
         }
       }
       return lines;
@@ -215,39 +210,9 @@ class ZkWatchCompatTest {
     return checks;
   }
 
-  private static String events(List<RawZkResponse> responses, String path) {
-    String events =
-        responses.stream()
-            .filter(response -> response.xid() == RawZkResponse.EVENT_XID)
-            .map(response -> event(response.text(), path))
-            .collect(Collectors.joining(", "));
-    return events.isEmpty() ? "-" : events;
-  }
-
-  private static String event(String text, String path) {
-    String[] words = text.split(" ", -1);
-    int type = Integer.parseInt(words[1].substring("type=".length()));
-    return EVENTS.get(type) + " " + words[3].replace(path, "N");
-  }
-
-  private static String merged(String apache, String castellan) {
-    return apache.equals(castellan) ? apache : apache + " | " + castellan;
-  }
-
-  private static String text(Map<String, Map<String, String>> table) {
-    StringBuilder text = new StringBuilder("\nEvents (Apache | Castellan where they differ)\n");
-    table.forEach(
-        (scenario, cells) -> {
-          text.append(scenario).append('\n');
-          cells.forEach(
-              (kind, events) -> text.append(String.format("    %-14s %s%n", kind, events)));
-        });
-    return text.toString();
-  }
-
-  @Test
-  void deliversWatchEventBeforeResponseToOwnWrite() {
+  private void deliversWatchEventBeforeResponseToOwnWrite() throws Exception {
     servers.assertSameResults(
+        "watches-own-write",
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
             List<String> lines =
@@ -283,9 +248,9 @@ class ZkWatchCompatTest {
     return -1;
   }
 
-  @Test
-  void firesWatchesForEphemeralNodesOnSessionClose() {
+  private void firesWatchesForEphemeralNodesOnSessionClose() throws Exception {
     servers.assertSameResults(
+        "watches-session-close",
         port -> {
           try (RawZkSession watcher = RawZkSession.open(port);
               RawZkSession owner = RawZkSession.open(port)) {
@@ -312,10 +277,10 @@ class ZkWatchCompatTest {
    * A client without READ permission on a znode is not notified when its watch on that znode
    * triggers. A one-time watch is still removed (ZOOKEEPER-4799).
    */
-  @Test
-  void suppressesEventsWithoutReadPermission() {
+  private void suppressesEventsWithoutReadPermission() throws Exception {
     List<String> creatorOnly = List.of("auth::31");
     servers.assertSameResults(
+        "watches-no-permission",
         port -> {
           try (RawZkSession actor = RawZkSession.open(port);
               RawZkSession watcher = RawZkSession.open(port)) {
@@ -347,9 +312,9 @@ class ZkWatchCompatTest {
         });
   }
 
-  @Test
-  void removeWatchesRemovesOnlyRequestedType() {
+  private void removeWatchesRemovesOnlyRequestedType() throws Exception {
     servers.assertSameResults(
+        "watches-removal",
         port -> {
           try (RawZkSession session = RawZkSession.open(port)) {
             List<RawZkRequest> ops = new ArrayList<>();
@@ -374,9 +339,8 @@ class ZkWatchCompatTest {
         });
   }
 
-  @Test
-  void setWatchesFiresMissedEventsAndRestoresOtherWatches() {
-    servers.assertSameResults(ZkWatchCompatTest::replayMissedEvents);
+  private void setWatchesFiresMissedEventsAndRestoresOtherWatches() throws Exception {
+    servers.assertSameResults("watches-reconnect", ZkWatchCompatTest::replayMissedEvents);
   }
 
   private static List<String> replayMissedEvents(int port) {
