@@ -27,11 +27,11 @@ final class ZkCliOutputNormalizer {
   private static final Pattern CHILDREN = Pattern.compile("(?m)^\\[([^\\]]*)\\]$");
 
   /**
-   * Matches zkCli's final Closed watch event, which is printed only as far as it gets before the
-   * client's JVM exits.
+   * Matches the headings of watch events, and the Closed event. The client makes that one up, and
+   * prints it in a race with its exit or its next session.
    */
-  private static final Pattern CLOSED_EVENT =
-      Pattern.compile("WATCHER::\\s*(WatchedEvent state:Closed type:None path:null\\s*)?\\z");
+  private static final Pattern EVENT_NOISE =
+      Pattern.compile("(?m)^(WATCHER::|WatchedEvent state:Closed .*|)(\\R|\\z)");
 
   private ZkCliOutputNormalizer() {}
 
@@ -45,7 +45,7 @@ final class ZkCliOutputNormalizer {
         + "\n"
         + normalize(run.out())
         + "\n--- events ---\n"
-        + CLOSED_EVENT.matcher(normalize(run.events())).replaceAll("").stripTrailing();
+        + EVENT_NOISE.matcher(normalize(run.events())).replaceAll("").stripTrailing();
   }
 
   private static String normalize(String text) {

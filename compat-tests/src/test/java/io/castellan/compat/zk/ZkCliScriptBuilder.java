@@ -23,6 +23,15 @@ final class ZkCliScriptBuilder {
     script.addAll(release.isAtLeast(3, 6) ? SINCE_3_6 : List.of());
     script.addAll(release.isAtLeast(3, 7) ? SINCE_3_7 : List.of());
     script.addAll(QUOTAS);
+    if (release.isAtLeast(3, 5) && !release.isAtLeast(3, 7)) {
+      // These shells end with an uncaught exception when they refuse a quota.
+      script.remove("setquota -n many /app/limited");
+      if (!release.isAtLeast(3, 6)) {
+        script.removeAll(
+            List.of(
+                "setquota -n 2 /app/limited/one", "setquota -n 5 /app", "setquota -n 2 /missing"));
+      }
+    }
     script.addAll(release.isAtLeast(3, 7) ? HARD_QUOTAS : List.of());
     script.addAll(ACL_COMMANDS);
     script.addAll(WITHOUT_ARGUMENTS);

@@ -1,5 +1,7 @@
 package io.castellan.compat.zk;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
@@ -32,8 +34,10 @@ class ZkCliTest {
   @MethodSource("io.castellan.compat.harness.ApacheRelease#zooKeeperShells")
   void zkCliOutputMatchesApache(ApacheRelease release) throws Exception {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
-      servers.assertSameTranscript(
-          "zkcli-" + release.version() + "-server", port -> transcript(tools, port));
+      String transcript =
+          servers.assertSameTranscript(
+              "zkcli-" + release.version() + "-server", port -> transcript(tools, port));
+      assertTrue(transcript.contains("> quit"), "the shell ended early");
     }
   }
 

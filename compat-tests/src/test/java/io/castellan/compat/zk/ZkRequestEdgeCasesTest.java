@@ -1,5 +1,6 @@
 package io.castellan.compat.zk;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -139,7 +140,7 @@ class ZkRequestEdgeCasesTest {
   }
 
   private void executesMultisWithTensOfThousandsOfOperations() throws Exception {
-    int count = 50_000;
+    int count = 40_000; // The largest request must stay below jute.maxbuffer.
     servers.assertSameResults(
         "requests-large-multis",
         port -> {
@@ -182,6 +183,7 @@ class ZkRequestEdgeCasesTest {
             lines.addAll(summary(session.exchange(RawZkRequestFactory.multi(deletes))));
             lines.addAll(session.exchange(RawZkRequestFactory.read(12, "/many", false)).lines());
             lines.addAll(session.exchange(RawZkRequestFactory.multi()).lines());
+            assertFalse(lines.contains("closed"), lines::toString);
             return lines;
           }
         });
