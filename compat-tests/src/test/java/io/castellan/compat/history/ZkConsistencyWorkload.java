@@ -15,6 +15,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Runs concurrent clients against a ZooKeeper ensemble until stopped, and then checks their
  * histories for consistency.
+ *
+ * <p>The clients run at full speed while the test waits for progress, and for some writes after
+ * that, when it injects its next fault. Then they slow down, to leave the CPU to servers that are
+ * starting.
  */
 public final class ZkConsistencyWorkload implements AutoCloseable {
   /** The parent of all znodes that the clients use. */
@@ -24,12 +28,15 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
   static final int REGISTERS = 4;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final int EXTRA_FAST_WRITES = 200;
+  private static final long SLOW_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final List<Integer> ports;
   private final long pauseNanos;
   private final AtomicLong acknowledged = new AtomicLong();
   private final List<HistoryRecordingZkClient> clients = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
+  private volatile long fastUntilWrites = EXTRA_FAST_WRITES;
   private volatile boolean stopped;
 
   /**
@@ -37,7 +44,7 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
    *
    * @param ports the client ports of the ensemble's servers
    * @param count the number of clients
-   * @param pauseMicros the delay between a response and a client's next request
+   * @param pauseMicros the delay between a response and a client's next request, at full speed
    */
   public ZkConsistencyWorkload(List<Integer> ports, int count, int pauseMicros) {
     this.ports = List.copyOf(ports);
@@ -69,7 +76,7 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
   }
 
   long pauseNanos() {
-    return pauseNanos;
+    return acknowledged() < fastUntilWrites ? pauseNanos : Math.max(pauseNanos, SLOW_PAUSE_NANOS);
   }
 
   /** Returns the number of writes acknowledged so far. */
@@ -83,6 +90,7 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
    */
   public void awaitProgress(int writes) {
     long target = acknowledged() + writes;
+    fastUntilWrites = target + EXTRA_FAST_WRITES;
     Await.until(writes + " more acknowledged writes", TIMEOUT, () -> acknowledged() >= target);
   }
 
