@@ -146,7 +146,7 @@ final class NetworkPartitionTestEnsemble implements AutoCloseable {
   }
 
   /** Returns every server that currently reports itself as leader. */
-  List<Integer> leaders() {
+  private List<Integer> leaders() {
     List<Integer> leaders = new ArrayList<>();
     for (int id : running.keySet()) {
       try {
@@ -160,8 +160,18 @@ final class NetworkPartitionTestEnsemble implements AutoCloseable {
     return leaders;
   }
 
-  void awaitLeader() {
-    Await.until("exactly one leader", TIMEOUT, () -> leaders().size() == 1);
+  /** Waits until exactly one server leads, and returns its ID. */
+  int awaitLeader() {
+    List<Integer> found = new ArrayList<>();
+    Await.until(
+        "exactly one leader",
+        TIMEOUT,
+        () -> {
+          found.clear();
+          found.addAll(leaders());
+          return found.size() == 1;
+        });
+    return found.get(0);
   }
 
   @Override

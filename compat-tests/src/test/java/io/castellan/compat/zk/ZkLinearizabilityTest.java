@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * linearizable, and no session may see its state go backwards.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 class ZkLinearizabilityTest {
   private static final Duration FULL_RUN_DURATION = Duration.ofMinutes(5);
   private static final int SERVERS = 3;
@@ -47,7 +49,6 @@ class ZkLinearizabilityTest {
         int faults = 0;
         do {
           for (Fault fault : Fault.values()) {
-            ensemble.awaitLeader();
             inject(fault, ensemble, load);
             load.awaitProgress(PROGRESS);
             faults++;
@@ -62,7 +63,7 @@ class ZkLinearizabilityTest {
 
   private void inject(
       Fault fault, NetworkPartitionTestEnsemble ensemble, ZkConsistencyWorkload load) {
-    int leader = ensemble.leaders().get(0);
+    int leader = ensemble.awaitLeader();
     switch (fault) {
       case LEADER_PARTITIONED -> {
         // The isolated leader keeps serving for a while, and its responses must still be correct.
