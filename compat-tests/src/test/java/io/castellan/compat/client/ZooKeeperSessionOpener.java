@@ -7,13 +7,13 @@ import org.apache.zookeeper.Watcher.Event.KeeperState;
 import org.apache.zookeeper.ZooKeeper;
 
 /** Opens a ZooKeeper session and waits until it is connected. */
-final class ZooKeeperSessionOpener {
+public final class ZooKeeperSessionOpener {
   private static final int TIMEOUT_MS = 30_000;
 
   private ZooKeeperSessionOpener() {}
 
   /** Returns a connected client, which the caller must close. */
-  static ZooKeeper open(String connect) throws IOException, InterruptedException {
+  public static ZooKeeper open(String connect) throws IOException, InterruptedException {
     CountDownLatch connected = new CountDownLatch(1);
     ZooKeeper session =
         new ZooKeeper(

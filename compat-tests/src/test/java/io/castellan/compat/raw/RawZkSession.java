@@ -29,6 +29,7 @@ public final class RawZkSession implements AutoCloseable {
   private static final int PASSWORD_BYTES = 16;
   private static final int PING_XID = -2;
   private static final int PING_TYPE = 11;
+  private static final int MAX_INLINE_SEND_BYTES = 4096;
 
   private final Socket socket;
   private final DataInputStream in;
@@ -162,10 +163,13 @@ public final class RawZkSession implements AutoCloseable {
 
   private ExchangeResult sendAndReceive(
       byte[] bytes, Map<Integer, Deque<String>> layouts, int expected) {
-    // Send from a separate thread, because the socket buffers may fill in both directions and
-    // deadlock a single thread.
     FutureTask<Void> sending = new FutureTask<>(() -> send(bytes));
-    new Thread(sending, "raw-sender").start();
+    if (bytes.length <= MAX_INLINE_SEND_BYTES) {
+      sending.run();
+    } else {
+      // The socket buffers may fill in both directions, which would deadlock a single thread.
+      new Thread(sending, "raw-sender").start();
+    }
     List<RawZkResponse> responses = new ArrayList<>();
     boolean closed = false;
     try {

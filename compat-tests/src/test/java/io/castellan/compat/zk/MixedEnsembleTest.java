@@ -4,10 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ZnodeSubtreePrinter;
-import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.compat.raw.RawZkRequest;
@@ -27,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,14 +53,6 @@ class MixedEnsembleTest {
    */
   private static final int BEYOND_COMMITTED_LOG = 800;
 
-  private static final ApacheCliToolRunner CLIENT =
-      ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
-
-  @AfterAll
-  static void closeClient() {
-    CLIENT.close();
-  }
-
   static Stream<ApacheRelease> releases() {
     return CompatibilityMatrix.isFull()
         ? ApacheRelease.zookeeper().stream()
@@ -74,7 +62,7 @@ class MixedEnsembleTest {
   @ParameterizedTest
   @MethodSource("releases")
   void mixedEnsembleLosesNoWriteWhenFollowerObserverOrLeaderIsKilled(
-      ApacheRelease release, @TempDir Path directory) throws IOException {
+      ApacheRelease release, @TempDir Path directory) throws Exception {
     try (ZkEnsembleProcesses ensemble =
         new ZkEnsembleProcesses(directory, 3, 1, "preAllocSize=1024")) {
       ensemble.start(releasesById(1, null, 2, release));
@@ -230,20 +218,14 @@ class MixedEnsembleTest {
   }
 
   /** Compares the client-visible contents of all servers. */
-  private static void assertSameTrees(ZkEnsembleProcesses ensemble, ApacheRelease release) {
+  private static void assertSameTrees(ZkEnsembleProcesses ensemble, ApacheRelease release)
+      throws Exception {
     Map<Integer, String> dumps = new TreeMap<>();
     for (int id = 1; id <= 4; id++) {
       int port = ensemble.port(id);
       // this read first syncs the server with the leader, so that the dump below is up to date
       ensemble.tree(id);
-      CliToolResult run =
-          CLIENT.run(
-              ZnodeSubtreePrinter.class.getName(),
-              List.of("127.0.0.1:" + port, "/"),
-              List.of(),
-              false);
-      assertEquals(0, run.exitCode(), run::err);
-      dumps.put(id, withoutConfigZnode(run.out(), release));
+      dumps.put(id, withoutConfigZnode(ZnodeSubtreeReader.dump(port, "/"), release));
     }
     dumps.forEach((id, dump) -> assertEquals(dumps.get(1), dump, "server " + id));
   }

@@ -3,13 +3,10 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ZnodeSubtreePrinter;
 import io.castellan.compat.client.ZnodeTestDataWriter;
-import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
@@ -19,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,22 +28,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 class ZkDataDirCompatTest {
   private static final int ZNODES = 3_000;
-  private static final ApacheCliToolRunner CLIENT =
-      ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
 
   private final int port = FreePorts.free();
 
   /** The combined output of all servers in a test. */
   private final StringBuilder output = new StringBuilder();
-
-  /**
-   * Closes the JVM that runs the ZooKeeper client programs, so that the next test starts a fresh
-   * one. Each program run leaks some state in that JVM.
-   */
-  @AfterEach
-  void closeClient() {
-    CLIENT.close();
-  }
 
   /**
    * An Apache ZooKeeper release and the zoo.cfg lines that select the snapshot format (compression
@@ -105,8 +90,8 @@ class ZkDataDirCompatTest {
 
   @ParameterizedTest
   @MethodSource("forms")
-  void dataDirRoundTripsBetweenApacheAndCastellan(
-      SnapshotVariant variant, @TempDir Path directory) {
+  void dataDirRoundTripsBetweenApacheAndCastellan(SnapshotVariant variant, @TempDir Path directory)
+      throws Exception {
     String[] lines = variant.lines().toArray(new String[0]);
     Supplier<ServerProcess> apache =
         () -> ApacheServerLauncher.zooKeeper(variant.release(), directory, port, lines);
@@ -140,7 +125,8 @@ class ZkDataDirCompatTest {
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#zookeeper")
-  void apacheOpensDataDirCreatedByCastellan(ApacheRelease release, @TempDir Path directory) {
+  void apacheOpensDataDirCreatedByCastellan(ApacheRelease release, @TempDir Path directory)
+      throws Exception {
     String written =
         fillAndList(
             () -> CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700"),
@@ -149,30 +135,23 @@ class ZkDataDirCompatTest {
     assertEquals(written, list(() -> ApacheServerLauncher.zooKeeper(release, directory, port)));
   }
 
-  private String fillAndList(Supplier<ServerProcess> start, String root, int znodes) {
+  private String fillAndList(Supplier<ServerProcess> start, String root, int znodes)
+      throws Exception {
     try (ServerProcess server = start.get()) {
-      run(ZnodeTestDataWriter.class, root, Integer.toString(znodes));
-      String tree = run(ZnodeSubtreePrinter.class, "/");
+      ZnodeTestDataWriter.main(new String[] {"127.0.0.1:" + port, root, Integer.toString(znodes)});
+      String tree = ZnodeSubtreeReader.dump(port, "/");
       server.stop();
       output.append(server.output());
       return tree;
     }
   }
 
-  private String list(Supplier<ServerProcess> start) {
+  private String list(Supplier<ServerProcess> start) throws Exception {
     try (ServerProcess server = start.get()) {
-      String tree = run(ZnodeSubtreePrinter.class, "/");
+      String tree = ZnodeSubtreeReader.dump(port, "/");
       server.stop();
       output.append(server.output());
       return tree;
     }
-  }
-
-  private String run(Class<?> client, String... arguments) {
-    List<String> all = new ArrayList<>(List.of("127.0.0.1:" + port));
-    all.addAll(List.of(arguments));
-    CliToolResult run = CLIENT.run(client.getName(), all, List.of(), false);
-    assertEquals(0, run.exitCode(), run::err);
-    return run.out();
   }
 }

@@ -9,6 +9,8 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.raw.RawZkRequestFactory;
+import io.castellan.compat.raw.RawZkSession;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
@@ -34,7 +36,8 @@ class ZkEnsembleProcessTest {
   @Test
   void ensembleKeepsServingAfterLeaderIsKilled(@TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory);
-        ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ApacheCliToolRunner shell =
+            new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6).withSharedClassLoader()) {
       ensemble.startCastellan(1, 2);
       ensemble.awaitLeader(2);
       ensemble.startCastellan(3);
@@ -63,8 +66,7 @@ class ZkEnsembleProcessTest {
   void clientSessionSurvivesLeaderKill(@TempDir Path directory) throws Exception {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory);
         ApacheCliToolRunner clients =
-            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
-        ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
+            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
       ensemble.startCastellan(1, 2, 3);
       int leader = ensemble.awaitLeader();
       String connect =
@@ -86,7 +88,10 @@ class ZkEnsembleProcessTest {
           () -> ensemble.tree(other).contains("ready") || client.isDone());
       ensemble.kill(leader);
       ensemble.awaitLeader();
-      cli(shell, ensemble.port(other), "set", "/watched", "changed");
+      try (RawZkSession session = RawZkSession.open(ensemble.port(other))) {
+        session.exchange(
+            RawZkRequestFactory.setData("/watched", RawZkRequestFactory.utf8("changed"), -1));
+      }
       assertEquals("kept", client.get().out().strip(), () -> client.join().toString());
     }
   }

@@ -3,12 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ZkCrashDuringWritesClient;
-import io.castellan.compat.client.ZnodeSubtreePrinter;
-import io.castellan.compat.harness.ApacheCliToolRunner;
-import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.history.ZkConsistencyWorkload;
@@ -17,7 +12,6 @@ import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -32,13 +26,13 @@ class ZkFullDiskTest {
   private static final int PROGRESS = 100;
 
   @Test
-  void exitsWithErrorAndLosesNoWriteWhenTxnLogCannotGrow(@TempDir Path directory) {
+  void exitsWithErrorAndLosesNoWriteWhenTxnLogCannotGrow(@TempDir Path directory) throws Exception {
     int port = FreePorts.free();
     Set<String> acknowledged;
     try (ServerProcess server =
         CastellanProcessLauncher.zooKeeper(directory, port, "preAllocSize=64")) {
       limitFileSize(server, 700_000);
-      acknowledged = createUntilServerExits(server, port, NEVER);
+      acknowledged = ZkCrashDuringWritesClient.createUntilExit(server, port, ROOT, NEVER);
       assertEquals(1, server.awaitExit());
       String last = server.output().strip().lines().reduce("", (before, line) -> line);
       assertTrue(last.contains("Castellan is halting because lane zk-txnlog failed"), last);
@@ -49,13 +43,13 @@ class ZkFullDiskTest {
   }
 
   @Test
-  void logsSnapshotFailureAndKeepsServing(@TempDir Path directory) {
+  void logsSnapshotFailureAndKeepsServing(@TempDir Path directory) throws Exception {
     int port = FreePorts.free();
     Set<String> acknowledged;
     try (ServerProcess server =
         CastellanProcessLauncher.zooKeeper(directory, port, "preAllocSize=16", "snapCount=300")) {
       limitFileSize(server, 150_000);
-      acknowledged = createUntilServerExits(server, port, 3000);
+      acknowledged = ZkCrashDuringWritesClient.createUntilExit(server, port, ROOT, 3000);
       server.awaitExit();
       String output = server.output();
       assertTrue(output.contains("Failed to write a snapshot"), output);
@@ -107,37 +101,11 @@ class ZkFullDiskTest {
     }
   }
 
-  private static Set<String> createUntilServerExits(ServerProcess server, int port, int killAfter) {
-    try (ApacheCliToolRunner client =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
-      CliToolResult run =
-          client.run(
-              ZkCrashDuringWritesClient.class.getName(),
-              List.of(
-                  "127.0.0.1:" + port,
-                  ROOT,
-                  Long.toString(server.pid()),
-                  Integer.toString(killAfter)),
-              List.of(),
-              false);
-      assertEquals(0, run.exitCode(), run::err);
-      return Set.copyOf(run.lines());
-    }
-  }
-
-  private static Set<String> findLostPaths(Path directory, int port, Set<String> acknowledged) {
+  private static Set<String> findLostPaths(Path directory, int port, Set<String> acknowledged)
+      throws Exception {
     Set<String> lost = new HashSet<>(acknowledged);
-    try (ApacheCliToolRunner client =
-            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
-        ServerProcess server = CastellanProcessLauncher.zooKeeper(directory, port)) {
-      CliToolResult run =
-          client.run(
-              ZnodeSubtreePrinter.class.getName(),
-              List.of("127.0.0.1:" + port, ROOT),
-              List.of(),
-              false);
-      assertEquals(0, run.exitCode(), run::err);
-      run.lines().forEach(line -> lost.remove(line.split(" ", 2)[0]));
+    try (ServerProcess server = CastellanProcessLauncher.zooKeeper(directory, port)) {
+      ZnodeSubtreeReader.children(port, ROOT).forEach(lost::remove);
       server.stop();
       return lost;
     }

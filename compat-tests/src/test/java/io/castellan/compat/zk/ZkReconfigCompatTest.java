@@ -30,7 +30,8 @@ class ZkReconfigCompatTest {
   @Test
   void growsFromThreeToFiveServersAndShrinksAgain(@TempDir Path directory) throws IOException {
     try (ReconfigurableEnsemble ensemble = new ReconfigurableEnsemble(directory);
-        ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ApacheCliToolRunner shell =
+            new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6).withSharedClassLoader()) {
       ensemble.startCastellan(List.of(2, 3), 1, 2, 3);
       ensemble.awaitMode(3, "leader");
       ensemble.startCastellan(List.of(1), 1, 2, 3);
@@ -86,7 +87,8 @@ class ZkReconfigCompatTest {
   void reconfiguresMixedCastellanAndApacheEnsemble(
       ApacheRelease release, boolean castellanLeads, @TempDir Path directory) {
     try (ReconfigurableEnsemble ensemble = new ReconfigurableEnsemble(directory);
-        ApacheCliToolRunner shell = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6)) {
+        ApacheCliToolRunner shell =
+            new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6).withSharedClassLoader()) {
       Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
       releases.put(2, null);
       releases.put(3, castellanLeads ? null : release);

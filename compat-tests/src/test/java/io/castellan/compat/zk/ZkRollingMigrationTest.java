@@ -2,24 +2,29 @@ package io.castellan.compat.zk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.client.RecordPrintingConsumer;
-import io.castellan.compat.client.SampleRecordProducer;
-import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -35,7 +40,8 @@ class ZkRollingMigrationTest {
   private static final int CLIENTS = 6;
   private static final int PAUSE_MICROS = 1000;
   private static final int PROGRESS = 200;
-  private static final String RECORDS = "100";
+  private static final List<String> RECORDS =
+      IntStream.range(0, 100).mapToObj(i -> "record " + i).toList();
 
   private final List<String> topics = new ArrayList<>();
 
@@ -43,9 +49,7 @@ class ZkRollingMigrationTest {
   void rollingMigrationAndRollbackLoseNoWriteOrSession(@TempDir Path directory) {
     int brokerPort = FreePorts.free();
     String bootstrap = "127.0.0.1:" + brokerPort;
-    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 0);
-        ApacheCliToolRunner client =
-            ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1)) {
+    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 0)) {
       Map<Integer, @Nullable ApacheRelease> all = new HashMap<>();
       ensemble.ids().forEach(id -> all.put(id, APACHE_RELEASE));
       ensemble.start(all);
@@ -60,19 +64,19 @@ class ZkRollingMigrationTest {
           ZkConsistencyWorkload load =
               new ZkConsistencyWorkload(ensemble.ports(), CLIENTS, PAUSE_MICROS)) {
         String registration = registration(ensemble);
-        write(client, bootstrap);
+        write(bootstrap);
         for (ApacheRelease next : new @Nullable ApacheRelease[] {null, APACHE_RELEASE}) {
           for (int id : ensemble.ids()) {
             replaceServer(ensemble, load, id, next);
-            write(client, bootstrap);
+            write(bootstrap);
           }
         }
         load.stop();
         load.check();
         assertEquals(0, load.expirations());
         assertEquals(registration, registration(ensemble), "the broker kept its ZooKeeper session");
-        read(client, bootstrap);
-        broker.stop();
+        read(bootstrap);
+        broker.kill();
       }
     }
   }
@@ -104,22 +108,40 @@ class ZkRollingMigrationTest {
     }
   }
 
-  private void write(ApacheCliToolRunner client, String bootstrap) {
+  /** Writes to a new topic, which the broker must create in ZooKeeper. */
+  private void write(String bootstrap) {
     String topic = "topic-" + topics.size();
     topics.add(topic);
-    // use the current time, because retention would delete records with older timestamps
-    String now = Long.toString(System.currentTimeMillis());
-    run(client, SampleRecordProducer.class, bootstrap, "3.4.1", RECORDS, now, topic + "=none");
+    Map<String, Object> config =
+        Map.of("bootstrap.servers", bootstrap, "max.in.flight.requests.per.connection", 1);
+    try (var producer =
+        new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+      RECORDS.forEach(value -> producer.send(new ProducerRecord<>(topic, value)));
+    }
   }
 
-  private void read(ApacheCliToolRunner client, String bootstrap) {
-    List<String> arguments = new ArrayList<>(List.of(bootstrap, RECORDS));
-    arguments.addAll(topics);
-    run(client, RecordPrintingConsumer.class, arguments.toArray(String[]::new));
-  }
-
-  private static void run(ApacheCliToolRunner client, Class<?> program, String... arguments) {
-    CliToolResult run = client.run(program.getName(), List.of(arguments), List.of(), false);
-    assertEquals(0, run.exitCode(), run::err);
+  private void read(String bootstrap) {
+    Map<String, Object> config =
+        Map.of(
+            "bootstrap.servers",
+            bootstrap,
+            "auto.offset.reset",
+            "earliest",
+            "fetch.max.wait.ms",
+            10);
+    try (var consumer =
+        new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      for (String topic : topics) {
+        consumer.assign(List.of(new TopicPartition(topic, 0)));
+        List<String> values = new ArrayList<>();
+        Await.strictly(
+            "the records of " + topic,
+            () -> {
+              consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(record.value()));
+              return values.size() >= RECORDS.size();
+            });
+        assertEquals(RECORDS, values, topic);
+      }
+    }
   }
 }

@@ -3,12 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ZkCrashDuringWritesClient;
-import io.castellan.compat.client.ZnodeSubtreePrinter;
-import io.castellan.compat.harness.ApacheCliToolRunner;
-import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
@@ -32,7 +27,7 @@ class ZkSigkillDurabilityTest {
   private static final Duration RESTART_LIMIT = Duration.ofSeconds(40);
 
   @Test
-  void keepsEveryAcknowledgedCreateAfterKill(@TempDir Path directory) {
+  void keepsEveryAcknowledgedCreateAfterKill(@TempDir Path directory) throws Exception {
     int port = FreePorts.free();
     List<String> roots = new ArrayList<>();
     Set<String> acknowledged = new HashSet<>();
@@ -47,47 +42,27 @@ class ZkSigkillDurabilityTest {
     assertEquals(Set.of(), findLostPaths(directory, port, acknowledged, roots), "after all rounds");
   }
 
-  private static Set<String> createUntilKilled(
-      Path directory, int port, String root, int killAfter) {
-    try (ApacheCliToolRunner client =
-            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
-        ServerProcess server =
-            CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700")) {
+  private static Set<String> createUntilKilled(Path directory, int port, String root, int killAfter)
+      throws Exception {
+    try (ServerProcess server =
+        CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700")) {
       assertTrue(
           server.startTime().compareTo(RESTART_LIMIT) < 0, () -> "start: " + server.startTime());
-      CliToolResult run =
-          client.run(
-              ZkCrashDuringWritesClient.class.getName(),
-              List.of(
-                  "127.0.0.1:" + port,
-                  root,
-                  Long.toString(server.pid()),
-                  Integer.toString(killAfter)),
-              List.of(),
-              false);
-      assertEquals(0, run.exitCode(), run::err);
+      Set<String> acknowledged =
+          ZkCrashDuringWritesClient.createUntilExit(server, port, root, killAfter);
       server.kill();
-      assertTrue(run.lines().size() >= killAfter, () -> run.lines().size() + " acknowledged");
-      return Set.copyOf(run.lines());
+      assertTrue(acknowledged.size() >= killAfter, () -> acknowledged.size() + " acknowledged");
+      return acknowledged;
     }
   }
 
   private static Set<String> findLostPaths(
-      Path directory, int port, Set<String> acknowledged, List<String> roots) {
+      Path directory, int port, Set<String> acknowledged, List<String> roots) throws Exception {
     Set<String> lost = new HashSet<>(acknowledged);
-    try (ApacheCliToolRunner client =
-            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6);
-        ServerProcess server =
-            CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700")) {
+    try (ServerProcess server =
+        CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700")) {
       for (String root : roots) {
-        CliToolResult run =
-            client.run(
-                ZnodeSubtreePrinter.class.getName(),
-                List.of("127.0.0.1:" + port, root),
-                List.of(),
-                false);
-        assertEquals(0, run.exitCode(), run::err);
-        run.lines().forEach(line -> lost.remove(line.split(" ", 2)[0]));
+        ZnodeSubtreeReader.children(port, root).forEach(lost::remove);
       }
       server.stop();
       return lost;

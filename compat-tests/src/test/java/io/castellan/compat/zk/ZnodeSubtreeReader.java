@@ -1,5 +1,6 @@
-package io.castellan.compat.client;
+package io.castellan.compat.zk;
 
+import io.castellan.compat.client.ZooKeeperSessionOpener;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -15,12 +16,11 @@ import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * Prints the data, ACL and stat of every znode from {@code ROOT} down, in path order. Arguments:
- * {@code CONNECT ROOT}.
+ * Reads the data, ACL and stat of every znode of a subtree.
  *
  * <p>Requests are pipelined, because each znode needs three.
  */
-public final class ZnodeSubtreePrinter {
+final class ZnodeSubtreeReader {
   private final ZooKeeper session;
   private final Map<String, Znode> znodes = new ConcurrentSkipListMap<>();
   private final AtomicReference<Code> failure = new AtomicReference<>(Code.OK);
@@ -28,14 +28,15 @@ public final class ZnodeSubtreePrinter {
   private final AtomicInteger outstanding = new AtomicInteger();
   private final CountDownLatch done = new CountDownLatch(1);
 
-  private ZnodeSubtreePrinter(ZooKeeper session) {
+  private ZnodeSubtreeReader(ZooKeeper session) {
     this.session = session;
   }
 
-  public static void main(String[] args) throws Exception {
-    ZooKeeper session = ZooKeeperSessionOpener.open(args[0]);
-    ZnodeSubtreePrinter listing = new ZnodeSubtreePrinter(session);
-    listing.fetch(args[1]);
+  /** Returns a line for each znode, in path order. */
+  static String dump(int port, String root) throws Exception {
+    ZooKeeper session = ZooKeeperSessionOpener.open("127.0.0.1:" + port);
+    ZnodeSubtreeReader listing = new ZnodeSubtreeReader(session);
+    listing.fetch(root);
     listing.done.await();
     session.close();
     if (listing.failure.get() != Code.OK) {
@@ -43,7 +44,17 @@ public final class ZnodeSubtreePrinter {
     }
     StringBuilder lines = new StringBuilder();
     listing.znodes.forEach((path, znode) -> lines.append(path).append(znode).append('\n'));
-    System.out.print(lines);
+    return lines.toString();
+  }
+
+  /** Returns the paths of a znode's children. */
+  static List<String> children(int port, String parent) throws Exception {
+    ZooKeeper session = ZooKeeperSessionOpener.open("127.0.0.1:" + port);
+    try {
+      return session.getChildren(parent, false).stream().map(name -> parent + "/" + name).toList();
+    } finally {
+      session.close();
+    }
   }
 
   private void fetch(String path) {

@@ -1,6 +1,9 @@
-package io.castellan.compat.client;
+package io.castellan.compat.zk;
 
+import io.castellan.compat.client.ZooKeeperSessionOpener;
+import io.castellan.compat.harness.ServerProcess;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -10,22 +13,20 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 
-/**
- * Creates znodes under {@code ROOT} with 100 requests in flight, and kills process {@code PID}
- * after {@code COUNT} acknowledgements unless the server exits first. Prints the path of every
- * acknowledged create. Arguments: {@code CONNECT ROOT PID COUNT}.
- */
-public final class ZkCrashDuringWritesClient {
+/** Keeps 100 creates in flight while its server dies. */
+final class ZkCrashDuringWritesClient {
   private static final int IN_FLIGHT = 100;
 
   private ZkCrashDuringWritesClient() {}
 
-  /** Creates znodes, and exits as soon as a create request fails with a connection loss. */
-  public static void main(String[] args) throws Exception {
-    ZooKeeper session = ZooKeeperSessionOpener.open(args[0]);
-    String root = args[1];
-    ProcessHandle server = ProcessHandle.of(Long.parseLong(args[2])).orElseThrow();
-    int killAfter = Integer.parseInt(args[3]);
+  /**
+   * Returns the paths of the acknowledged creates. Kills the server after {@code killAfter} of
+   * them, unless it exits first.
+   */
+  static Set<String> createUntilExit(ServerProcess process, int port, String root, int killAfter)
+      throws Exception {
+    ZooKeeper session = ZooKeeperSessionOpener.open("127.0.0.1:" + port);
+    ProcessHandle server = ProcessHandle.of(process.pid()).orElseThrow();
     if (session.exists(root, false) == null) {
       session.create(root, new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
     }
@@ -54,11 +55,7 @@ public final class ZkCrashDuringWritesClient {
           },
           null);
     }
-    StringBuilder lines = new StringBuilder();
-    acknowledged.forEach(path -> lines.append(path).append('\n'));
-    System.out.print(lines);
-    System.out.flush();
-    // The session cannot be closed because the server is gone, so just exit.
-    System.exit(0);
+    session.close();
+    return Set.copyOf(acknowledged);
   }
 }
