@@ -1,7 +1,9 @@
 package io.castellan.compat.amqp;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
+import io.castellan.compat.harness.Recordings;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
@@ -18,9 +20,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>Even seeds use classic queues, and odd seeds quorum queues. {@code -Dcastellan.amqp.seeds=7-9}
  * chooses the seeds. With {@code -Dcastellan.amqp.only=rabbitmq}, RabbitMQ is compared with itself,
  * which shows whether a difference is due to timing.
+ *
+ * <p>RabbitMQ's side of the first seeds is recorded.
  */
 class AmqpDifferentialTest {
   private static final int OPERATIONS = 250;
+  private static final int RECORDED_SEEDS = 2;
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int TRANSCRIPT_LINES = Integer.getInteger("castellan.amqp.transcript", 40);
 
   static LongStream seeds() {
@@ -35,6 +41,45 @@ class AmqpDifferentialTest {
   @MethodSource("seeds")
   void bothServersSendTheSame(long seed) throws Exception {
     QueueType type = seed % 2 == 0 ? QueueType.CLASSIC : QueueType.QUORUM;
+    if (seed < RECORDED_SEEDS && Product.CASTELLAN.isSelected()) {
+      String name = "rabbitmq/random-operations-" + seed + "-4.2.5";
+      replay(seed, type, Recordings.lines(name, () -> runOnBoth(seed, type)));
+    } else {
+      runOnBoth(seed, type);
+    }
+  }
+
+  private static void replay(long seed, QueueType type, List<String> transcript)
+      throws IOException {
+    RandomOperations operations = new RandomOperations(seed, type);
+    try (Vhost vhost = Vhost.create(Product.CASTELLAN.shared());
+        RecordingClient client = new RecordingClient(vhost, type)) {
+      int line = 0;
+      for (int step = 1; step <= OPERATIONS; step++) {
+        Operation operation = operations.next();
+        assertEquals(transcript.get(line++), operation.toString(), "the recorded operation");
+        List<String> expected =
+            transcript.stream().skip(line).takeWhile(text -> !text.matches("\\d> .*")).toList();
+        client.apply(operation);
+        Await.eventually(
+            "the responses to line " + line + " of the recording",
+            TIMEOUT,
+            () -> {
+              if (!expected.equals(client.observed())) {
+                client.settle();
+              }
+              assertEquals(expected, client.observed());
+            });
+        line += expected.size();
+        operations.update(client);
+      }
+    }
+  }
+
+  /**
+   * Returns each operation and RabbitMQ's responses, which are complete once both servers agree.
+   */
+  private static List<String> runOnBoth(long seed, QueueType type) throws IOException {
     RandomOperations operations = new RandomOperations(seed, type);
     List<String> transcript = new ArrayList<>();
     Product subject = Product.CASTELLAN.isSelected() ? Product.CASTELLAN : Product.RABBITMQ;
@@ -62,17 +107,18 @@ class AmqpDifferentialTest {
                       String.join("\n", actual.observed())),
               e);
         }
-        transcript.addAll(expected.observed().subList(0, expected.events().size()));
+        transcript.addAll(expected.observed());
         operations.update(expected);
       }
     }
+    return transcript;
   }
 
   /** Allows for the effects that no round trip waits for, such as those of a closed channel. */
   private static void awaitAgreement(RecordingClient expected, RecordingClient actual) {
     Await.until(
         "the servers to agree",
-        Duration.ofSeconds(20),
+        TIMEOUT,
         () -> {
           if (!expected.observed().equals(actual.observed())) {
             expected.settle();
