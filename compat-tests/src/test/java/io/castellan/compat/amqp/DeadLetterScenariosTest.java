@@ -161,7 +161,9 @@ class DeadLetterScenariosTest {
 
     assertEquals("1: q maxlen 1", history(take(channel, "dead")));
     assertEquals(List.of("2"), drain(channel, "q"));
-    assertEquals(List.of(), drain(channel, "dead"));
+    // Dead letters keep their order, so a further one would come before this one.
+    publish(channel, "q", "3", "4");
+    assertEquals("3: q maxlen 1", history(take(channel, "dead")));
   }
 
   @OnBothServers
@@ -203,8 +205,11 @@ class DeadLetterScenariosTest {
     channel.basicPublish("", "q", null, bytes("too many"));
 
     assertFalse(channel.waitForConfirms(AmqpNode.TIMEOUT_MS));
-    assertEquals(accepted, drain(channel, "q"));
-    assertEquals(List.of(), drain(channel, "dead"));
+    GetResponse first = take(channel, "q");
+    assertEquals(accepted.subList(1, accepted.size()), drain(channel, "q"));
+    // Dead letters keep their order, so the refused message would come before this one.
+    channel.basicReject(first.getEnvelope().getDeliveryTag(), false);
+    assertEquals("1: q rejected 1", history(take(channel, "dead")));
   }
 
   @OnBothServers

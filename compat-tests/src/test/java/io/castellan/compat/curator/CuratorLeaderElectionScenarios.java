@@ -28,7 +28,8 @@ final class CuratorLeaderElectionScenarios implements CuratorRecipeRunner.Recipe
       second.start();
       CuratorRecipeRunner.await(
           "both latches are participants", () -> second.getParticipants().size() == 2);
-      CuratorRecipeRunner.check("the second latch is not the leader", !second.hasLeadership());
+      CuratorRecipeRunner.check(
+          "the second latch is not the leader", !second.await(200, TimeUnit.MILLISECONDS));
       CuratorRecipeRunner.check(
           "the second latch sees the first as leader", second.getLeader().getId().equals("first"));
       first.close(LeaderLatch.CloseMode.NOTIFY_LEADER);

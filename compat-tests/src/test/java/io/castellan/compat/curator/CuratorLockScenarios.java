@@ -39,17 +39,21 @@ final class CuratorLockScenarios implements CuratorRecipeRunner.RecipeSuite {
     checkContention(client1, client2, root + "/contended");
   }
 
-  private static boolean tryAcquire(InterProcessLock lock) throws Exception {
-    return lock.acquire(200, TimeUnit.MILLISECONDS);
+  private static boolean acquire(InterProcessLock lock) throws Exception {
+    return lock.acquire(CuratorRecipeRunner.WAIT_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private static boolean blocks(InterProcessLock lock) throws Exception {
+    return !lock.acquire(200, TimeUnit.MILLISECONDS);
   }
 
   private static void checkMutualExclusion(
       String name, InterProcessLock recipe1, InterProcessLock recipe2) throws Exception {
-    CuratorRecipeRunner.check(name + " is acquired by the first client", tryAcquire(recipe1));
-    CuratorRecipeRunner.check(name + " cannot be acquired while it is held", !tryAcquire(recipe2));
+    CuratorRecipeRunner.check(name + " is acquired by the first client", acquire(recipe1));
+    CuratorRecipeRunner.check(name + " cannot be acquired while it is held", blocks(recipe2));
     recipe1.release();
     CuratorRecipeRunner.check(
-        name + " is acquired by the second client after release", tryAcquire(recipe2));
+        name + " is acquired by the second client after release", acquire(recipe2));
     recipe2.release();
   }
 
@@ -58,17 +62,17 @@ final class CuratorLockScenarios implements CuratorRecipeRunner.RecipeSuite {
     InterProcessReadWriteLock recipe1 = new InterProcessReadWriteLock(client1, path);
     InterProcessReadWriteLock recipe2 = new InterProcessReadWriteLock(client2, path);
     CuratorRecipeRunner.check(
-        "the first client acquires the read lock", tryAcquire(recipe1.readLock()));
+        "the first client acquires the read lock", acquire(recipe1.readLock()));
     CuratorRecipeRunner.check(
-        "the second client shares the read lock", tryAcquire(recipe2.readLock()));
+        "the second client shares the read lock", acquire(recipe2.readLock()));
     recipe1.readLock().release();
-    CuratorRecipeRunner.check("a read lock blocks writers", !tryAcquire(recipe1.writeLock()));
+    CuratorRecipeRunner.check("a read lock blocks writers", blocks(recipe1.writeLock()));
     recipe2.readLock().release();
     CuratorRecipeRunner.check(
-        "the write lock is acquired once readers release", tryAcquire(recipe1.writeLock()));
-    CuratorRecipeRunner.check("a write lock blocks other readers", !tryAcquire(recipe2.readLock()));
+        "the write lock is acquired once readers release", acquire(recipe1.writeLock()));
+    CuratorRecipeRunner.check("a write lock blocks other readers", blocks(recipe2.readLock()));
     CuratorRecipeRunner.check(
-        "the write lock holder can also acquire the read lock", tryAcquire(recipe1.readLock()));
+        "the write lock holder can also acquire the read lock", acquire(recipe1.readLock()));
     recipe1.readLock().release();
     recipe1.writeLock().release();
   }

@@ -86,6 +86,11 @@ final class CuratorQueueScenarios implements CuratorRecipeRunner.RecipeSuite {
       for (int i = 0; i < ITEMS; i++) {
         CuratorRecipeRunner.next(consumer.items);
       }
+      CuratorRecipeRunner.await(
+          "the consumers have released every item",
+          () ->
+              client1.getChildren().forPath(path).isEmpty()
+                  && client1.getChildren().forPath(path + "-locks").isEmpty());
       CuratorRecipeRunner.check("each item is consumed exactly once", consumer.items.isEmpty());
     }
   }
