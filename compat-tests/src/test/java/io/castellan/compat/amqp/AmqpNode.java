@@ -9,11 +9,14 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.server.amqp.ctl.CliTool;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PrintStream;
 import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
@@ -215,6 +218,25 @@ public final class AmqpNode implements AutoCloseable {
     List<String> command = new ArrayList<>(List.of(bin.resolve(program).toString()));
     command.addAll(List.of(arguments));
     return run(command, environment);
+  }
+
+  /** Runs a tool as {@link #tool} does, but Castellan's in this JVM and without its script. */
+  CliToolResult command(String program, String... arguments)
+      throws IOException, InterruptedException {
+    if (product == Product.RABBITMQ) {
+      return tool(program, arguments);
+    }
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    int exitCode =
+        new CliTool(
+                program,
+                environment(),
+                InputStream.nullInputStream(),
+                new PrintStream(out, true, UTF_8),
+                new PrintStream(err, true, UTF_8))
+            .run(List.of(arguments));
+    return new CliToolResult(exitCode, out.toString(UTF_8), err.toString(UTF_8), "");
   }
 
   /** Runs a program to its end, or kills it after two minutes. */

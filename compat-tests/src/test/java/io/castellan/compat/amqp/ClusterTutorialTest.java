@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.amqp.ProcessCluster.Host;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.RealTimers;
 import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Builds a cluster as RabbitMQ's tutorials do, and then breaks it in every way under load. */
 @Tag("slow")
+@RealTimers
 class ClusterTutorialTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path root;

@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -283,7 +284,7 @@ class ConnectionScenariosTest {
     publisher.confirmSelect();
 
     try {
-      assertEquals(0, vhost.node().tool("rabbitmqctl", command, alarming).exitCode());
+      assertEquals(0, vhost.node().command("rabbitmqctl", command, alarming).exitCode());
       Await.until(
           "the alarm",
           Duration.ofSeconds(30),
@@ -292,9 +293,10 @@ class ConnectionScenariosTest {
       publisher.basicPublish("", "nowhere", null, bytes("first"));
       assertEquals(reason, events.poll(AmqpNode.TIMEOUT_MS, TimeUnit.MILLISECONDS));
       publisher.basicPublish("", "q", null, bytes("held"));
+      assertThrows(TimeoutException.class, () -> publisher.waitForConfirms(200));
       assertEquals(List.of("before"), drain(consumer, "q"));
     } finally {
-      assertEquals(0, vhost.node().tool("rabbitmqctl", command, normal).exitCode());
+      assertEquals(0, vhost.node().command("rabbitmqctl", command, normal).exitCode());
     }
 
     assertEquals("unblocked", events.poll(AmqpNode.TIMEOUT_MS, TimeUnit.MILLISECONDS));

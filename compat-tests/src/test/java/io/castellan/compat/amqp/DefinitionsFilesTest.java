@@ -75,11 +75,12 @@ class DefinitionsFilesTest {
       String json = "{\"queues\":\r\n[{\"name\": \"é\", \"vhost\": \"" + vhost.name() + "\"}]}";
       Path file = Files.writeString(directory.resolve("d.json"), json, UTF_16);
       assertEquals(
-          0, vhost.node().tool("rabbitmqctl", "import_definitions", file.toString()).exitCode());
+          0, vhost.node().command("rabbitmqctl", "import_definitions", file.toString()).exitCode());
       assertEquals(0, Messages.ready(vhost.channel(), "é"));
 
       Files.writeString(file, json.replace("]", ",]"));
-      String error = vhost.node().tool("rabbitmqctl", "import_definitions", file.toString()).err();
+      String error =
+          vhost.node().command("rabbitmqctl", "import_definitions", file.toString()).err();
       assertTrue(error.contains("line 2, ") && error.contains("Remove the comma before ]"), error);
     }
   }

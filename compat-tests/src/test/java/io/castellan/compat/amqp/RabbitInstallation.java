@@ -2,7 +2,6 @@ package io.castellan.compat.amqp;
 
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
@@ -10,6 +9,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +81,6 @@ record RabbitInstallation(Path bin) {
       String program, Path directory, Map<String, String> environment, ReadinessProbe ready) {
     List<String> command = List.of(bin.resolve(program).toString());
     return ServerProcess.start(
-        program, command, directory, environment, ready, Await.scaledTimeout(180));
+        program, command, directory, environment, ready, Duration.ofMinutes(3));
   }
 }

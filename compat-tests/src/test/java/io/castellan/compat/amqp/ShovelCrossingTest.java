@@ -69,7 +69,7 @@ class ShovelCrossingTest {
                 .formatted(
                     here.name(), queue, back.uri(), queue.equals("stream") ? FROM_FIRST : "");
         CliToolResult set =
-            castellan.tool(
+            castellan.command(
                 "rabbitmqctl",
                 "set_parameter",
                 "-p",
@@ -83,7 +83,7 @@ class ShovelCrossingTest {
       Await.until(
           "the shovels to end",
           PATIENCE,
-          () -> !castellan.tool("rabbitmqctl", "shovel_status").out().contains(here.name()));
+          () -> !castellan.command("rabbitmqctl", "shovel_status").out().contains(here.name()));
 
       Channel rabbit = back.channel();
       Messages.publish(rabbit, "events", "", properties, "4");

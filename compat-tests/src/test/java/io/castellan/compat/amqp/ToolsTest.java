@@ -10,16 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.server.amqp.ctl.CliTool;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
-import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -162,22 +160,7 @@ class ToolsTest {
     return result.out();
   }
 
-  /** Castellan's tools run in this JVM, which saves starting one for each command. */
   private static CliToolResult run(AmqpNode node, String... line) throws Exception {
-    List<String> arguments = List.of(line).subList(1, line.length);
-    if (node.product() == Product.RABBITMQ) {
-      return node.tool(line[0], arguments.toArray(String[]::new));
-    }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    int exitCode =
-        new CliTool(
-                line[0],
-                node.environment(),
-                InputStream.nullInputStream(),
-                new PrintStream(out, true, UTF_8),
-                new PrintStream(err, true, UTF_8))
-            .run(arguments);
-    return new CliToolResult(exitCode, out.toString(UTF_8), err.toString(UTF_8), "");
+    return node.command(line[0], Arrays.copyOfRange(line, 1, line.length));
   }
 }
