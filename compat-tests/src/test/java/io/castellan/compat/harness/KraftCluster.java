@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.KafkaRequests;
 import java.io.IOException;
@@ -266,7 +267,10 @@ public final class KraftCluster implements AutoCloseable {
     return requireNonNull(found.get());
   }
 
-  /** Waits until every running node has fetched all that the quorum has committed by now. */
+  /**
+   * Waits until every running node has fetched all that the quorum has committed by now. A broker
+   * applies it later: see {@link #everyBroker}.
+   */
   public void awaitCaughtUp() {
     long committed = quorum().highWatermark();
     for (int id : ids(node -> node.process != null && !paused.contains(node.id))) {
@@ -390,6 +394,12 @@ public final class KraftCluster implements AutoCloseable {
   /** Returns an admin client of the brokers, which the caller closes. */
   public Admin admin() {
     return Admin.create(Map.of("bootstrap.servers", bootstrap()));
+  }
+
+  /** Returns the barrier of the brokers that are running. */
+  public EveryBroker everyBroker() {
+    return EveryBroker.of(
+        ids(node -> node.isBroker() && node.process != null).stream().map(this::port).toList());
   }
 
   /** Returns the directory with a node's server.properties, its server.log and its logs/. */

@@ -1,8 +1,11 @@
 package io.castellan.compat.harness;
 
+import io.castellan.server.storagetool.StorageTool;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The program that runs or formats a node of a {@link KraftCluster}. */
@@ -26,14 +29,19 @@ public enum KraftServer {
         : ApacheServerLauncher.kafka(apache, properties, ready, jvmOptions);
   }
 
-  /** Runs {@code kafka-storage.sh} once for each list of arguments. Every run must succeed. */
+  /**
+   * Runs {@code kafka-storage.sh} once for each list of arguments. Every run must succeed.
+   * Castellan's runs in this JVM, and so costs far less than Apache's.
+   */
   void storage(List<List<String>> runs) {
     ApacheRelease apache = apacheRelease();
     if (apache == null) {
       for (List<String> arguments : runs) {
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);
+        int exitCode = StorageTool.run(arguments, out, out);
         requireSuccess(
-            CastellanProcessLauncher.tool(
-                Stream.concat(Stream.of("storage"), arguments.stream()).toArray(String[]::new)));
+            new CliToolResult(exitCode, output.toString(StandardCharsets.UTF_8), "", ""));
       }
       return;
     }

@@ -23,14 +23,21 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.LongDeserializer;
 import org.apache.kafka.common.serialization.LongSerializer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs one idempotent acks=all producer per partition. Each writes increasing numbers and continues
  * through broker failures. Afterwards this class verifies that every acknowledged number is stored
  * at the offset that the broker returned, in order and without duplicates.
+ *
+ * <p>The producers run at full speed during {@link #awaitMore} and for a moment after it, so a
+ * fault that follows that call hits requests in flight. Otherwise they leave the CPU to the
+ * servers.
  */
 public final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration BURST = Duration.ofMillis(300);
+  private static final Duration PAUSE = Duration.ofMillis(200);
 
   private final String bootstrap;
   private final String topic;
@@ -39,7 +46,8 @@ public final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private final List<Thread> writers = new ArrayList<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final AtomicReference<Exception> failure = new AtomicReference<>();
-  private volatile Duration pause = Duration.ZERO;
+  private volatile @Nullable Duration fixedPause;
+  private volatile long burstEndNanos = System.nanoTime();
   private volatile List<Header> padding = List.of();
 
   /** Creates the verifier and starts producing records without keys to the topic. */
@@ -95,7 +103,7 @@ public final class AckedRecordDurabilityVerifier implements AutoCloseable {
           // flush often, so that the records are spread over many small requests and an injected
           // fault is likely to hit between two of them
           producer.flush();
-          LockSupport.parkNanos(pause.toNanos());
+          LockSupport.parkNanos(pause().toNanos());
         }
       }
     } catch (RuntimeException e) {
@@ -103,9 +111,17 @@ public final class AckedRecordDurabilityVerifier implements AutoCloseable {
     }
   }
 
-  /** Pauses after each flush from now on, to leave CPU time to servers that are starting. */
+  private Duration pause() {
+    Duration fixed = fixedPause;
+    if (fixed != null) {
+      return fixed;
+    }
+    return System.nanoTime() - burstEndNanos < 0 ? Duration.ZERO : PAUSE;
+  }
+
+  /** Pauses for this long after every flush from now on, also in {@link #awaitMore}. */
   public void throttle(Duration pause) {
-    this.pause = pause;
+    fixedPause = pause;
   }
 
   /** Gives each record a header of this size from now on, to fill large segments. */
@@ -126,10 +142,17 @@ public final class AckedRecordDurabilityVerifier implements AutoCloseable {
    */
   public void awaitMore(long more) {
     long target = count() + more;
+    if (fixedPause == null) {
+      burstEndNanos = System.nanoTime() + BURST.toNanos();
+      writers.forEach(LockSupport::unpark);
+    }
     Await.until(
         more + " more records",
         Duration.ofSeconds(60),
-        () -> failure.get() != null || count() >= target);
+        () -> {
+          burstEndNanos = System.nanoTime() + BURST.toNanos();
+          return failure.get() != null || count() >= target;
+        });
   }
 
   /**
@@ -175,7 +198,14 @@ public final class AckedRecordDurabilityVerifier implements AutoCloseable {
     Map<Long, Long> found = new TreeMap<>();
     try (KafkaConsumer<Long, Long> consumer =
         new KafkaConsumer<>(
-            Map.of("bootstrap.servers", bootstrap, "isolation.level", "read_committed"),
+            // Closing the consumer waits for its last fetch.
+            Map.of(
+                "bootstrap.servers",
+                bootstrap,
+                "isolation.level",
+                "read_committed",
+                "fetch.max.wait.ms",
+                20),
             new LongDeserializer(),
             new LongDeserializer())) {
       consumer.assign(List.of(assigned));

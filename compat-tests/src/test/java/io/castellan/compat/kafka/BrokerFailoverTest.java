@@ -8,7 +8,6 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
@@ -94,14 +93,11 @@ class BrokerFailoverTest {
           if (random.nextBoolean() && !alive.isEmpty()) {
             producers.awaitMore(1 + random.nextInt(300));
           }
-          // An Apache broker exits if it lacks the CPU time to keep its session while it starts.
-          producers.throttle(Duration.ofMillis(100));
           for (int id = 0; id < 3; id++) {
             if (!alive.containsKey(id) && (id == victim || random.nextBoolean())) {
               alive.put(id, start(cluster, layout, id));
             }
           }
-          producers.throttle(Duration.ZERO);
         }
         producers.stopAndVerify();
       }

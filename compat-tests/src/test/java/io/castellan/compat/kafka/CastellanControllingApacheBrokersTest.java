@@ -17,6 +17,7 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.RealTimers;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests a Castellan broker as the controller of Apache Kafka brokers. */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 @ZooKeeperOnly
 class CastellanControllingApacheBrokersTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -42,11 +44,13 @@ class CastellanControllingApacheBrokersTest {
   /**
    * The brokers' config. The offsets topic is replicated so that groups survive a broker failure.
    * The long checkpoint interval makes brokers checkpoint high watermarks only once, at startup.
+   * The backoff keeps a broker running while its controlled shutdown fails.
    */
   private static final List<String> BROKER_CONFIG =
       List.of(
           "zookeeper.session.timeout.ms=3000",
           "offsets.topic.replication.factor=3",
+          "controlled.shutdown.retry.backoff.ms=5000",
           "replica.high.watermark.checkpoint.interval.ms=600000");
 
   /**
@@ -77,13 +81,13 @@ class CastellanControllingApacheBrokersTest {
       ServerProcess castellan = cluster.startCastellan(0);
       ServerProcess broker1 = cluster.startApache(1, ApacheRelease.KAFKA_3_4_1);
       ServerProcess broker2 = cluster.startApache(2, ApacheRelease.KAFKA_3_4_1);
-      cluster.run(0, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:2,2:1");
+      cluster.createTopic("t", List.of(List.of(1, 2), List.of(2, 1)));
       cluster.awaitDescribed(
           1, "t", "Leader: 1 Replicas: 1,2 Isr: 1,2", "Leader: 2 Replicas: 2,1 Isr: 2,1");
       produceAndConsume(cluster, 2, 1);
-      cluster.run(0, ApacheCliTool.TOPICS, "--create --topic gone --replica-assignment 1:2");
+      cluster.createTopic("gone", List.of(List.of(1, 2)));
       cluster.awaitDescribed(1, "gone", "Leader: 1 Replicas: 1,2 Isr: 1,2");
-      cluster.run(0, ApacheCliTool.TOPICS, "--create --topic alone --replica-assignment 1");
+      cluster.createTopic("alone", List.of(List.of(1)));
       cluster.awaitDescribed(1, "alone", "Leader: 1 Replicas: 1 Isr: 1");
 
       broker1.kill();
@@ -109,15 +113,7 @@ class CastellanControllingApacheBrokersTest {
         broker2 = reassignAndRestartBroker(cluster, broker2);
       }
 
-      cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic t|alone");
-      Await.until(
-          "broker 1 to forget the topics",
-          TIMEOUT,
-          () ->
-              cluster
-                  .run(1, ApacheCliTool.TOPICS, "--list")
-                  .replace("__consumer_offsets", "")
-                  .isBlank());
+      cluster.deleteTopics("t", "alone");
       assertStoppingBrokerRejectsWritesAfterHandoff(cluster, broker1, broker2);
       castellan.stop();
       zooKeeper.stop();
@@ -132,14 +128,16 @@ class CastellanControllingApacheBrokersTest {
   private static void assertStoppingBrokerRejectsWritesAfterHandoff(
       MixedApacheCastellanKafkaCluster cluster, ServerProcess broker1, ServerProcess broker2)
       throws IOException {
-    cluster.run(0, ApacheCliTool.TOPICS, "--create --topic goes --replica-assignment 1:0");
-    cluster.run(0, ApacheCliTool.TOPICS, "--create --topic stays --replica-assignment 1:2");
+    cluster.createTopic("goes", List.of(List.of(1, 0)));
+    cluster.createTopic("stays", List.of(List.of(1, 2)));
     cluster.awaitDescribed(1, "goes", "Leader: 1 Replicas: 1,0 Isr: 1,0");
     broker2.stop();
     cluster.awaitDescribed(0, "stays", "Leader: 1 Replicas: 1,2 Isr: 1");
     CompletableFuture<Duration> stopping = CompletableFuture.supplyAsync(broker1::stop);
     cluster.awaitDescribed(0, "goes", "Leader: 0 Replicas: 1,0 Isr: 0");
+    cluster.awaitDescribed(1, "goes", "Leader: 0");
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER.code(), produce(cluster.port(1), "goes"));
+    broker1.kill();
     stopping.join();
   }
 

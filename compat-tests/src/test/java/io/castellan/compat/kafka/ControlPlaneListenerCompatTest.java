@@ -8,7 +8,6 @@ import static io.castellan.kafka.protocol.ApiKey.UPDATE_METADATA;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.KafkaRequestRecorder;
@@ -44,7 +43,6 @@ class ControlPlaneListenerCompatTest {
       List.of(
           "zookeeper.session.timeout.ms=6000",
           "auto.leader.rebalance.enable=false",
-          "controlled.shutdown.retry.backoff.ms=500",
           "listener.security.protocol.map=CLIENTS:PLAINTEXT,BROKERS:PLAINTEXT,CONTROL:PLAINTEXT",
           "inter.broker.listener.name=BROKERS");
 
@@ -193,7 +191,7 @@ class ControlPlaneListenerCompatTest {
    */
   private static void runTopicLifecycle(
       MixedApacheCastellanKafkaCluster cluster, Runnable startFollower) {
-    cluster.run(1, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:0:2");
+    cluster.createTopic("t", List.of(List.of(1, 2, 0), List.of(1, 0, 2)));
     cluster.awaitInSync("t", 3, PARTITIONS);
     try (AckedRecordDurabilityVerifier producers =
         new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
@@ -207,7 +205,7 @@ class ControlPlaneListenerCompatTest {
       cluster.awaitInSync("t", 3, PARTITIONS);
       producers.stopAndVerify();
     }
-    cluster.run(2, ApacheCliTool.TOPICS, "--delete --topic t");
+    cluster.deleteTopics("t");
     Await.until(
         "the replicas to be deleted",
         TIMEOUT,

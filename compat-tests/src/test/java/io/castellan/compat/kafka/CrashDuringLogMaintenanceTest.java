@@ -64,6 +64,7 @@ class CrashDuringLogMaintenanceTest {
       createTopic(Map.of("cleanup.policy", "compact", "segment.bytes", "50000"));
       try (AckedRecordDurabilityVerifier producers =
           new AckedRecordDurabilityVerifier(bootstrap, TOPIC, 1, 1_000)) {
+        producers.throttle(Duration.ZERO);
         for (int round = 0; round < ROUNDS; round++) {
           for (String suffix : List.of(".cleaned", ".swap")) {
             producers.awaitMore(1);
@@ -93,6 +94,7 @@ class CrashDuringLogMaintenanceTest {
       createTopic(Map.of("segment.bytes", "1000000"));
       try (AckedRecordDurabilityVerifier producers =
           new AckedRecordDurabilityVerifier(bootstrap, TOPIC, 1)) {
+        producers.throttle(Duration.ZERO);
         producers.awaitMore(5_000);
         for (int round = 0; round < 2 * ROUNDS; round++) {
           Path from = Files.exists(a.resolve(TOPIC + "-0")) ? a : b;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -16,6 +17,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TransactionDescription;
+import org.apache.kafka.clients.admin.TransactionState;
 
 /**
  * Runs a client that copies one topic to another in transactions that include its offsets, and
@@ -74,7 +78,7 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
    * Creates the source and destination topics, fills the source topic, and starts the first
    * transactional client that copies the records.
    *
-   * @param replicas the replication factor of both topics
+   * @param replicas the number of brokers, and the replication factor of both topics
    * @param records the number of records to copy
    * @param directory the directory to create for the clients' files
    * @param consumerConfig the config of the clients' consumers
@@ -91,8 +95,10 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
     this.records = records;
     this.directory = directory;
     this.consumerConfig = consumerConfig;
+    EveryBroker.of(bootstrap).awaitBrokers(replicas);
     for (String topic : List.of("from", "to")) {
-      testClient.createTopic(bootstrap, topic, PARTITIONS, "--replication-factor " + replicas);
+      KafkaTestSetupClient.createTopic(
+          bootstrap, new NewTopic(topic, PARTITIONS, (short) replicas));
     }
     testClient.write(bootstrap, "from", records);
     startClient();
@@ -180,7 +186,18 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
     ServerProcess last = last().process();
     Await.until("all records copied", TIMEOUT, () -> !last.isAlive());
     assertEquals(0, last.awaitExit(), last::output);
+    // The coordinator responds to a commit before it has written the markers.
+    Await.until(
+        "the last transaction's markers",
+        TIMEOUT,
+        () -> transaction().state() != TransactionState.PREPARE_COMMIT);
     assertEquals(expected(), testClient.values(bootstrap, "to"));
+  }
+
+  /** Describes the client's latest transaction. */
+  private TransactionDescription transaction() {
+    return KafkaTestSetupClient.admin(
+        bootstrap, admin -> admin.describeTransactions(List.of(ID)).description(ID));
   }
 
   private Map<Integer, List<String>> expected() {

@@ -27,7 +27,7 @@ class KafkaRollingMigrationTest {
   private static final int PARTITIONS = 6;
   private static final long RECORDS_PER_STEP = 500;
 
-  /** The usual config of a durable cluster. Everything else is left at its default. */
+  /** The usual config of a durable cluster. */
   private static final List<String> BROKER_CONFIG =
       List.of(
           "min.insync.replicas=2",

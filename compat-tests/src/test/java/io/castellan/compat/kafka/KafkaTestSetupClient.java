@@ -1,22 +1,32 @@
 package io.castellan.compat.kafka;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.client.AllPartitionsProducer;
-import io.castellan.compat.client.PrefixFilteredRecordPrinter;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.function.Function;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
  * Performs test setup and verification steps on any broker with Apache Kafka's clients and tools.
- * Every step must succeed.
+ * Every step must succeed. Only the {@code run} methods start another JVM, with the chosen release.
  */
 final class KafkaTestSetupClient implements AutoCloseable {
   private final ApacheCliToolRunner runner;
@@ -33,23 +43,27 @@ final class KafkaTestSetupClient implements AutoCloseable {
     runner = ApacheCliToolRunner.forLongRuns(release);
   }
 
-  /** Creates a topic. Each of the {@code options} is one additional argument without spaces. */
-  void createTopic(String bootstrap, String topic, int partitions, String... options) {
-    run(
-        ApacheCliTool.TOPICS,
-        bootstrap,
-        ("--create --topic "
-                + topic
-                + " --partitions "
-                + partitions
-                + " "
-                + String.join(" ", options))
-            .strip());
+  /** Makes one call with a new admin client, and returns its result. */
+  static <T> T admin(String bootstrap, Function<Admin, KafkaFuture<T>> call) {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+      return call.apply(admin).toCompletionStage().toCompletableFuture().join();
+    }
+  }
+
+  /** Creates a topic, and waits until each of the bootstrap servers knows its leaders. */
+  static void createTopic(String bootstrap, NewTopic topic) {
+    admin(bootstrap, admin -> admin.createTopics(List.of(topic)).all());
+    EveryBroker.of(bootstrap).awaitTopic(topic.name());
+  }
+
+  void createTopic(String bootstrap, String topic, int partitions) {
+    createTopic(bootstrap, new NewTopic(topic, partitions, (short) 1));
   }
 
   /** Produces {@code value 0} to {@code value COUNT-1}, spread over the topic's partitions. */
   void write(String bootstrap, String topic, int count) {
-    run(AllPartitionsProducer.class, bootstrap, topic, String.valueOf(count));
+    assertDoesNotThrow(
+        () -> AllPartitionsProducer.main(new String[] {bootstrap, topic, String.valueOf(count)}));
   }
 
   /**
@@ -57,15 +71,39 @@ final class KafkaTestSetupClient implements AutoCloseable {
    * order.
    */
   Map<Integer, List<String>> values(String bootstrap, String topic) {
-    return run(PrefixFilteredRecordPrinter.class, bootstrap, topic, "", "clerk")
-        .lines()
-        .filter(line -> !line.startsWith("committed "))
-        .map(line -> line.split(" ", 3))
-        .collect(
-            Collectors.groupingBy(
-                parts -> Integer.parseInt(parts[0]),
-                TreeMap::new,
-                Collectors.mapping(parts -> parts[2], Collectors.toList())));
+    Map<String, Object> config =
+        Map.of(
+            "bootstrap.servers",
+            bootstrap,
+            "isolation.level",
+            "read_committed",
+            "auto.offset.reset",
+            "none",
+            "fetch.max.wait.ms",
+            20);
+    Map<Integer, List<String>> values = new TreeMap<>();
+    try (var consumer =
+        new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      Map<TopicPartition, Long> ends =
+          consumer.endOffsets(
+              consumer.partitionsFor(topic).stream()
+                  .map(info -> new TopicPartition(topic, info.partition()))
+                  .toList());
+      consumer.assign(ends.keySet());
+      consumer.seekToBeginning(ends.keySet());
+      Await.strictly(
+          "the end of " + topic,
+          () -> {
+            for (var record : consumer.poll(Duration.ofMillis(50))) {
+              values
+                  .computeIfAbsent(record.partition(), unused -> new ArrayList<>())
+                  .add(record.value());
+            }
+            return ends.entrySet().stream()
+                .allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
+          });
+    }
+    return values;
   }
 
   /** Runs a tool with space-separated options and returns its output. */

@@ -43,10 +43,7 @@ class Kip848WithOldBrokerTest {
                 ApacheRelease.KAFKA_2_7_2)) {
       ServerProcess castellan = cluster.startCastellan(0);
       ServerProcess old = cluster.startApache(1, ApacheRelease.KAFKA_2_7_2);
-      Await.until(
-          "the offsets topic to be created on both brokers",
-          TIMEOUT,
-          () -> createOffsetsTopic(cluster));
+      cluster.createFullyReplicatedTopic("__consumer_offsets", 1);
       awaitJoinResult(cluster, ErrorCode.UNSUPPORTED_VERSION);
 
       old.stop();
@@ -59,11 +56,6 @@ class Kip848WithOldBrokerTest {
       castellan.stop();
       zooKeeper.stop();
     }
-  }
-
-  private static boolean createOffsetsTopic(MixedApacheCastellanKafkaCluster cluster) {
-    cluster.createFullyReplicatedTopic("__consumer_offsets", 1);
-    return true;
   }
 
   /**

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,8 +56,10 @@ class MirrorMakerTest {
       Map<String, SingleBrokerClusterProcesses> clusters =
           new TreeMap<>(Map.of("apache", apache, "castellan", castellan));
       for (SingleBrokerClusterProcesses cluster : clusters.values()) {
-        testClient.createTopic(
-            cluster.bootstrap(), "t", PARTITIONS, "--config", "max.message.bytes=2000000");
+        KafkaTestSetupClient.createTopic(
+            cluster.bootstrap(),
+            new NewTopic("t", PARTITIONS, (short) 1)
+                .configs(Map.of("max.message.bytes", "2000000")));
         testClient.write(cluster.bootstrap(), "t", RECORDS);
         testClient.run(
             ApacheCliTool.CONSOLE_CONSUMER,

@@ -1,7 +1,6 @@
 package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
@@ -13,6 +12,7 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,10 +23,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 
 /**
  * A test cluster of Castellan and Apache Kafka brokers on one ZooKeeper, with helpers that run
@@ -37,6 +38,10 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
 
   /** The opcode of ZooKeeper's exists request. */
   private static final int EXISTS = 3;
+
+  /** Defaults that save memory, and the time for which the last broker tries to hand over. */
+  private static final List<String> LIGHTWEIGHT_CONFIG =
+      List.of("log.cleaner.dedupe.buffer.size=4194304", "controlled.shutdown.retry.backoff.ms=500");
 
   private final Path directory;
   private final String connect;
@@ -115,7 +120,8 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
   }
 
   private String[] configFor(int id, String... extraConfig) {
-    List<String> all = new ArrayList<>(brokerConfig);
+    List<String> all = new ArrayList<>(LIGHTWEIGHT_CONFIG);
+    all.addAll(brokerConfig);
     all.add("broker.id=" + id);
     all.addAll(List.of(extraConfig));
     return all.toArray(new String[0]);
@@ -176,106 +182,117 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
         new ArrayList<>(List.of("--bootstrap-server", "127.0.0.1:" + port(id)));
     arguments.addAll(List.of(options.split(" ")));
     CliToolResult run = tools.runWithInput(tool, input, arguments.toArray(new String[0]));
-    if (run.exitCode() != 0) {
-      // Not an assertion, so that a wait goes on while a broker has yet to learn of a new topic.
-      throw new IllegalStateException(run.toString());
-    }
+    assertEquals(0, run.exitCode(), run::toString);
     return run.out();
   }
 
+  /** Returns the barrier of the brokers that are running. */
+  EveryBroker everyBroker() {
+    return EveryBroker.of(runningPorts());
+  }
+
+  private List<Integer> runningPorts() {
+    return brokers.keySet().stream().filter(id -> broker(id).isAlive()).map(this::port).toList();
+  }
+
   /**
-   * Waits until {@code kafka-topics --describe}, run against the given broker, prints the expected
-   * text.
+   * Waits until a broker describes the topic as expected.
    *
-   * @param expectedLines the text that each partition's line must contain, in partition order
+   * @param expected for each partition in order, part of a line such as {@code Leader: 1 Replicas:
+   *     1,2 Isr: 2,1}
    */
-  void awaitDescribed(int id, String topic, String... expectedLines) {
-    Await.until(
-        "broker " + id + " to describe " + topic + " as " + List.of(expectedLines),
-        TIMEOUT,
-        () -> {
-          List<String> found =
-              run(id, ApacheCliTool.TOPICS, "--describe --topic " + topic)
-                  .lines()
-                  .filter(line -> line.contains("Leader:"))
-                  .map(line -> Pattern.compile("\\s+").matcher(line).replaceAll(" "))
-                  .toList();
-          if (found.size() != expectedLines.length) {
-            throw new IllegalStateException(found.toString());
-          }
-          for (int i = 0; i < expectedLines.length; i++) {
-            if (!(found.get(i) + " ").contains(expectedLines[i] + " ")) {
-              throw new IllegalStateException(found.toString());
-            }
-          }
-          return true;
-        });
+  void awaitDescribed(int id, String topic, String... expected) {
+    EveryBroker.of(List.of(port(id)))
+        .awaitPartitions(
+            topic,
+            List.of(expected).toString(),
+            all ->
+                all.size() == expected.length
+                    && all.stream()
+                        .allMatch(
+                            each ->
+                                describe(each).contains(expected[each.partitionIndex()] + " ")));
+  }
+
+  private static String describe(MetadataResponsePartition partition) {
+    return "Leader: %d Replicas: %s Isr: %s "
+        .formatted(
+            partition.leaderId(), join(partition.replicaNodes()), join(partition.isrNodes()));
+  }
+
+  private static String join(List<Integer> ids) {
+    return ids.stream().map(String::valueOf).collect(Collectors.joining(","));
+  }
+
+  /**
+   * Creates a topic with these replicas for each partition, and waits until every broker has it.
+   */
+  void createTopic(String topic, List<List<Integer>> assignment) {
+    Map<Integer, List<Integer>> replicas = new TreeMap<>();
+    assignment.forEach(ids -> replicas.put(replicas.size(), ids));
+    everyBroker().awaitBrokers(runningPorts().size());
+    KafkaTestSetupClient.admin(
+        bootstrap(), admin -> admin.createTopics(List.of(new NewTopic(topic, replicas))).all());
+    everyBroker().awaitTopic(topic);
+  }
+
+  void deleteTopics(String... topics) {
+    KafkaTestSetupClient.admin(bootstrap(), admin -> admin.deleteTopics(List.of(topics)).all());
+    List.of(topics).forEach(everyBroker()::awaitNoTopic);
   }
 
   /** Creates a topic with a replica on every broker and leaders assigned round-robin. */
   void createFullyReplicatedTopic(String topic, int partitions) {
     List<Integer> ids = List.copyOf(ports.keySet());
-    String assignment =
+    createTopic(
+        topic,
         IntStream.range(0, partitions)
             .mapToObj(
                 partition ->
                     IntStream.range(0, ids.size())
-                        .mapToObj(i -> Integer.toString(ids.get((partition + i) % ids.size())))
-                        .collect(Collectors.joining(":")))
-            .collect(Collectors.joining(","));
-    run(
-        ids.get(0),
-        ApacheCliTool.TOPICS,
-        "--create --topic " + topic + " --replica-assignment " + assignment);
+                        .mapToObj(i -> ids.get((partition + i) % ids.size()))
+                        .toList())
+            .toList());
   }
 
   /** Returns the leader of the topic's first partition. */
   int leader(String topic) {
-    String found = describe(topic);
-    Matcher leader = Pattern.compile("Leader: (\\d+)").matcher(found);
-    assertTrue(leader.find(), found);
-    return Integer.parseInt(leader.group(1));
+    AtomicInteger leader = new AtomicInteger();
+    everyBroker()
+        .awaitPartitions(
+            topic,
+            "a leader",
+            all -> {
+              leader.set(all.get(0).leaderId());
+              return leader.get() >= 0;
+            });
+    return leader.get();
   }
 
-  /** Describes the topic through the first live broker. */
-  private String describe(String topic) {
-    int id =
-        brokers.entrySet().stream()
-            .filter(broker -> broker.getValue().isAlive())
-            .map(Map.Entry::getKey)
-            .findFirst()
-            .orElseThrow();
-    return run(id, ApacheCliTool.TOPICS, "--describe --topic " + topic);
-  }
-
-  /** Waits until each partition of the topic has an ISR of the given size. */
+  /** Waits until every broker reports an ISR of the given size for each partition of the topic. */
   void awaitInSync(String topic, int replicas, int partitions) {
-    Pattern full = Pattern.compile("Isr: \\d+(,\\d+){" + (replicas - 1) + "}\\b(?!,)");
-    Await.until(
-        replicas + " replicas of " + topic + " to be in sync",
-        TIMEOUT,
-        () -> {
-          String found = describe(topic);
-          if (full.matcher(found).results().count() != partitions) {
-            throw new IllegalStateException(found);
-          }
-          return true;
-        });
+    everyBroker()
+        .awaitPartitions(
+            topic,
+            replicas + " replicas in sync",
+            all ->
+                all.size() == partitions
+                    && all.stream().allMatch(each -> each.isrNodes().size() == replicas));
   }
 
-  /** Waits until the broker leads a partition of the topic and is its only ISR member. */
+  /**
+   * Waits until the broker leads a partition of the topic and is its only ISR member. Only the
+   * first running broker is asked, because another may be cut off from the controller.
+   */
   void awaitOnlyIsrMember(String topic, int id) {
-    Pattern alone = Pattern.compile("Leader: " + id + "\\s.*Isr: " + id + "\\b(?!,)");
-    Await.until(
-        "broker " + id + " to be the only ISR member",
-        TIMEOUT,
-        () -> {
-          String found = describe(topic);
-          if (!alone.matcher(found).find()) {
-            throw new IllegalStateException(found);
-          }
-          return true;
-        });
+    EveryBroker.of(runningPorts().subList(0, 1))
+        .awaitPartitions(
+            topic,
+            "only broker " + id + " in an ISR",
+            all ->
+                all.stream()
+                    .anyMatch(
+                        each -> each.leaderId() == id && each.isrNodes().equals(List.of(id))));
   }
 
   /** Kills any brokers that are still running. A test that passes has already stopped them. */

@@ -2,6 +2,7 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the controller.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 class OneWayNetworkPartitionTest {
   private static final int PARTITIONS = 3;
 

@@ -1,20 +1,21 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.client.LeaderKillingTransactionalProducer;
-import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
-import io.castellan.testing.FullMatrix;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -25,11 +26,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * unwritten, when the coordinator fails. A broker that starts on the failed coordinator's data
  * directory must complete the commit or abort. The test replaces Castellan with Apache Kafka, and
  * vice versa.
- *
- * <p>The default build skips this slow test and relies on {@link TransactionStateTopicCompatTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@FullMatrix
+@RealTimers
 @ZooKeeperOnly
 class PreparedTxnCoordinatorFailoverTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -47,7 +46,8 @@ class PreparedTxnCoordinatorFailoverTest {
   @ParameterizedTest
   @MethodSource("releases")
   void preparedTransactionsCompleteAfterCoordinatorSwitchesBetweenCastellanAndApache(
-      ApacheRelease release, @TempDir Path directory) {
+      ApacheRelease release, @TempDir Path directory) throws Exception {
+    CompatibilityMatrix.sample(release == ApacheRelease.KAFKA_3_4_1);
     int port = FreePorts.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
@@ -57,20 +57,17 @@ class PreparedTxnCoordinatorFailoverTest {
         KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       List<ServerProcess> brokers = List.of(cluster.startCastellan(0), cluster.startCastellan(1));
       String bootstrap = cluster.bootstrap();
-      testClient.createTopic(
-          bootstrap, "__transaction_state", 1, "--config", "cleanup.policy=compact");
+      KafkaTestSetupClient.createTopic(
+          bootstrap,
+          new NewTopic("__transaction_state", 1, (short) 1)
+              .configs(Map.of("cleanup.policy", "compact")));
       int coordinator = cluster.leader("__transaction_state");
       int leader = 1 - coordinator;
-      testClient.run(
-          ApacheCliTool.TOPICS, bootstrap, "--create --topic t --replica-assignment " + leader);
+      cluster.createTopic("t", List.of(List.of(leader)));
       List<String> committed = new ArrayList<>();
       for (String preparedBy : List.of("castellan", "apache")) {
-        testClient.run(
-            LeaderKillingTransactionalProducer.class,
-            bootstrap,
-            "t",
-            String.valueOf(brokers.get(leader).pid()),
-            preparedBy);
+        LeaderKillingTransactionalProducer.main(
+            new String[] {bootstrap, "t", String.valueOf(brokers.get(leader).pid()), preparedBy});
         brokers.get(leader).kill();
         brokers.get(coordinator).kill();
         committed.add(preparedBy + "-committed");

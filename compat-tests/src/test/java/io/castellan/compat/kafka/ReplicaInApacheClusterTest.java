@@ -10,6 +10,7 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * broker.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 @ZooKeeperOnly
 class ReplicaInApacheClusterTest {
   /**
@@ -75,8 +77,7 @@ class ReplicaInApacheClusterTest {
       ServerProcess controller = cluster.startApache(0, apacheRelease);
       ServerProcess other = cluster.startApache(1, apacheRelease);
       ServerProcess castellan = cluster.startCastellan(2);
-      cluster.run(
-          0, ApacheCliTool.TOPICS, "--create --topic t --replica-assignment 1:2:0,1:2:0,0:2:1");
+      cluster.createTopic("t", List.of(List.of(1, 2, 0), List.of(1, 2, 0), List.of(0, 2, 1)));
       produce(cluster, 0, 1);
       cluster.awaitDescribed(2, "t", "Leader: 1", "Leader: 1", "Leader: 0");
 

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,7 +57,9 @@ class SchemaRegistryWorkloadTest {
   void schemaRegistryWorkloadLosesNoRecordWhenWriterOrBrokerIsKilled() throws Exception {
     ServerProcess server = startServer();
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
-      testClient.createTopic(bootstrap, "register", 1, "--config cleanup.policy=compact");
+      KafkaTestSetupClient.createTopic(
+          bootstrap,
+          new NewTopic("register", 1, (short) 1).configs(Map.of("cleanup.policy", "compact")));
       ServerProcess first = startWriter("a", 0);
       startWriter("b", 1);
       awaitEntries(0);

@@ -8,6 +8,7 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.zk.ZkEnsembleProcesses;
 import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and later pauses them with their connections open.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 @ZooKeeperOnly
 class ZooKeeperQuorumLossTest {
   private static final int BROKERS = 3;
@@ -34,8 +36,7 @@ class ZooKeeperQuorumLossTest {
       List.of(
           "zookeeper.session.timeout.ms=" + SESSION_TIMEOUT.toMillis(),
           "min.insync.replicas=2",
-          "offsets.topic.replication.factor=3",
-          "controlled.shutdown.retry.backoff.ms=500");
+          "offsets.topic.replication.factor=3");
 
   /**
    * Returns the server combinations to test. By default, Castellan runs both ZooKeeper and the
@@ -69,6 +70,7 @@ class ZooKeeperQuorumLossTest {
                 new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS);
             VerifyingConsumer reader =
                 new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS)) {
+          producers.throttle(Duration.ofMillis(200));
           producers.awaitMore(100);
           List<Integer> majority = majority(ensemble);
           majority.forEach(ensemble::kill);
