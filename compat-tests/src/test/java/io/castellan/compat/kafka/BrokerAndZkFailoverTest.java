@@ -8,7 +8,8 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.zk.ZkEnsembleProcesses;
-import io.castellan.testing.FullMatrix;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -23,11 +24,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests the common setup of three ZooKeeper servers and three brokers with a topic of three
  * replicas. While producers write, the test kills one partition leader, shuts down another, and
- * kills the ZooKeeper leader. The default build skips this test and relies on {@link
- * BrokerFailoverTest}, which uses one ZooKeeper server.
+ * kills the ZooKeeper leader.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@FullMatrix
+@RealTimers
 @ZooKeeperOnly
 class BrokerAndZkFailoverTest {
   private static final int BROKERS = 3;
@@ -44,6 +44,7 @@ class BrokerAndZkFailoverTest {
   @EnumSource
   void losesNoAcknowledgedRecords(
       CastellanApacheServerCombination layout, @TempDir Path directory) {
+    CompatibilityMatrix.sample(layout == CastellanApacheServerCombination.ALL_CASTELLAN);
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
       layout.start(ensemble, ensemble.ids());
       String connect =
@@ -64,8 +65,8 @@ class BrokerAndZkFailoverTest {
         try (AckedRecordDurabilityVerifier producers =
             new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
           for (boolean killed : new boolean[] {true, false}) {
-            producers.awaitMore(RECORDS_PER_STEP);
             int leader = cluster.leader("t");
+            producers.awaitMore(RECORDS_PER_STEP);
             ServerProcess victim = brokers.remove(leader);
             if (killed) {
               victim.kill();

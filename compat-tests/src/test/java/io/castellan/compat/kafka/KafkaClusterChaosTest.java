@@ -2,7 +2,8 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.testing.FullMatrix;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,15 +16,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Injects random faults into a Kafka cluster for ten minutes. Meanwhile, idempotent producers write
- * with acks=all, another producer writes in transactions, and read_committed consumers read. The
- * default build skips this test and relies on {@link BrokerFailoverTest}.
+ * Injects each kind of fault into a Kafka cluster, and in the full matrix then random ones for ten
+ * minutes. Meanwhile, idempotent producers write with acks=all, another producer writes in
+ * transactions, and read_committed consumers read.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@FullMatrix
+@RealTimers
 class KafkaClusterChaosTest {
-  private static final Duration TEST_DURATION =
-      Duration.ofSeconds(Integer.getInteger("castellan.seconds", 600));
+  private static final Duration RANDOM_FAULTS =
+      Duration.ofSeconds(
+          Integer.getInteger("castellan.seconds", CompatibilityMatrix.isFull() ? 600 : 0));
   private static final int PARTITIONS = 3;
 
   /**
@@ -31,17 +33,25 @@ class KafkaClusterChaosTest {
    */
   private static final int MAX_FAULT_MS = 12_000;
 
-  /** The faults to inject. */
+  /**
+   * The faults, each with its first duration. The long ones outlast the timeout that detects them.
+   */
   private enum Fault {
-    KILL,
-    KILL_ALL,
-    REPLACE_DISK,
-    STOP,
-    PAUSE,
-    UNREACHABLE,
-    RESPONSES_DROPPED,
-    ZOOKEEPER_UNREACHABLE,
-    KILL_ZOOKEEPER
+    KILL(1_000),
+    KILL_ALL(0),
+    REPLACE_DISK(0),
+    STOP(1_000),
+    PAUSE(9_000),
+    UNREACHABLE(7_000),
+    RESPONSES_DROPPED(1_000),
+    ZOOKEEPER_UNREACHABLE(9_000),
+    KILL_ZOOKEEPER(1_000);
+
+    final int firstDurationMs;
+
+    Fault(int firstDurationMs) {
+      this.firstDurationMs = firstDurationMs;
+    }
   }
 
   @Test
@@ -63,15 +73,23 @@ class KafkaClusterChaosTest {
         // Wait for a first commit, which creates the transaction state topic while all brokers are
         // up.
         transactions.awaitCommit();
-        long end = System.nanoTime() + TEST_DURATION.toNanos();
-        while (System.nanoTime() < end) {
-          Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
+        if (CompatibilityMatrix.isFull()) {
+          producers.throttle(Duration.ZERO);
+        } else {
+          transactions.throttle(Duration.ofMillis(200));
+        }
+        producers.awaitMore(100);
+        Fault[] faults = Fault.values();
+        long end = System.nanoTime() + RANDOM_FAULTS.toNanos();
+        for (int round = 0; round < faults.length || System.nanoTime() < end; round++) {
+          boolean first = round < faults.length;
+          Fault fault = faults[first ? round : random.nextInt(faults.length)];
           int broker = random.nextInt(FaultInjectionKafkaCluster.BROKERS);
-          int durationMs = random.nextInt(MAX_FAULT_MS);
+          int durationMs = first ? fault.firstDurationMs : random.nextInt(MAX_FAULT_MS);
           history.add(producers.count() + ": " + fault + " " + broker + " " + durationMs + " ms");
           injectFault(faultCluster, fault, broker, durationMs);
-          producers.awaitMore(1 + random.nextInt(500));
           transactions.awaitCommit();
+          producers.awaitMore(1 + random.nextInt(500));
         }
         reader.stopAndVerify(producers.stopAndVerify());
         transactionReader.stopAndVerify(transactions.stopAndVerify());
@@ -122,6 +140,13 @@ class KafkaClusterChaosTest {
         for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
           cluster.start((broker + id) % FaultInjectionKafkaCluster.BROKERS);
         }
+        // An empty replica refuses its role until the controller has taken it out of the ISR.
+        String refusal =
+            "failed to become leader or follower .* broker=" + broker + " .*KAFKA_STORAGE_ERROR";
+        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
+          cluster.cluster().broker(id).expectLogError(refusal);
+        }
+        awaitInSync(cluster.cluster());
       }
       case STOP -> {
         cluster.stop(broker);

@@ -2,26 +2,27 @@ package io.castellan.compat.kafka;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
-import io.castellan.testing.FullMatrix;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,12 +32,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Tests Castellan and Apache Kafka brokers in every role: controller, leader and follower. While
  * producers write, the test kills and shuts down leaders, reassigns partitions and deletes a topic.
  * No record may be lost, and the replicas must be byte-identical.
- *
- * <p>The default build skips this slow test and relies on {@link ReplicaInApacheClusterTest} and
- * {@link CastellanControllingApacheBrokersTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@FullMatrix
 @ZooKeeperOnly
 class MixedClusterBrokerFailoverTest {
   private static final long RECORDS_PER_STEP = 200;
@@ -88,6 +85,7 @@ class MixedClusterBrokerFailoverTest {
   @MethodSource("layouts")
   void mixedCastellanAndApacheClusterLosesNoRecordsWhenBrokersFailOver(
       ClusterLayout layout, @TempDir Path directory) {
+    CompatibilityMatrix.sample(layout.equals(new ClusterLayout(ApacheRelease.KAFKA_3_4_1, true)));
     int port = FreePorts.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
@@ -116,10 +114,7 @@ class MixedClusterBrokerFailoverTest {
             // Also wait for the second topic's ISR, because the preferred leader election covers
             // all topics and fails if a preferred replica is out of sync.
             cluster.awaitInSync("gone", 2, INITIAL_ASSIGNMENT.size());
-            cluster.run(
-                0,
-                ApacheCliTool.LEADER_ELECTION,
-                "--election-type preferred --all-topic-partitions");
+            electPreferredLeaders(cluster);
             awaitAssignment(cluster, "t", INITIAL_ASSIGNMENT);
           }
         }
@@ -151,70 +146,53 @@ class MixedClusterBrokerFailoverTest {
   }
 
   private static void create(MixedApacheCastellanKafkaCluster cluster, String topic) {
-    cluster.run(
-        0,
-        ApacheCliTool.TOPICS,
-        "--create --topic "
-            + topic
-            + " --replica-assignment "
-            + INITIAL_ASSIGNMENT.stream()
-                .map(ids -> joined(ids, ":"))
-                .collect(Collectors.joining(",")));
+    cluster.createTopic(topic, INITIAL_ASSIGNMENT);
     awaitAssignment(cluster, topic, INITIAL_ASSIGNMENT);
   }
 
-  private static String joined(List<Integer> ids, String separator) {
-    return ids.stream().map(String::valueOf).collect(Collectors.joining(separator));
+  private static void electPreferredLeaders(MixedApacheCastellanKafkaCluster cluster) {
+    KafkaTestSetupClient.admin(
+        cluster.bootstrap(), admin -> admin.electLeaders(ElectionType.PREFERRED, null).all());
   }
 
   /** Waits until each partition has the given replicas and the first one is its leader. */
   private static void awaitAssignment(
       MixedApacheCastellanKafkaCluster cluster, String topic, List<List<Integer>> assignment) {
-    cluster.awaitDescribed(
-        3,
-        topic,
-        assignment.stream()
-            .map(ids -> "Leader: " + ids.get(0) + " Replicas: " + joined(ids, ","))
-            .toArray(String[]::new));
+    cluster
+        .everyBroker()
+        .awaitPartitions(
+            topic,
+            "the preferred leaders of " + assignment,
+            all ->
+                replicas(all).equals(assignment)
+                    && all.stream()
+                        .allMatch(each -> each.leaderId() == each.replicaNodes().get(0)));
     cluster.awaitInSync(topic, 2, assignment.size());
+  }
+
+  private static List<List<Integer>> replicas(List<MetadataResponsePartition> partitions) {
+    return partitions.stream().map(MetadataResponsePartition::replicaNodes).toList();
   }
 
   private static void reassign(
       MixedApacheCastellanKafkaCluster cluster, List<List<Integer>> assignment) {
-    String plan =
-        IntStream.range(0, assignment.size())
-            .mapToObj(
-                partition ->
-                    "{\"topic\":\"t\",\"partition\":"
-                        + partition
-                        + ",\"replicas\":["
-                        + joined(assignment.get(partition), ",")
-                        + "]}")
-            .collect(Collectors.joining(",", "{\"version\":1,\"partitions\":[", "]}"));
-    Path file = cluster.directory(0).resolve("plan.json");
-    try {
-      Files.writeString(file, plan);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    Map<TopicPartition, Optional<NewPartitionReassignment>> plan = new HashMap<>();
+    for (List<Integer> ids : assignment) {
+      plan.put(
+          new TopicPartition("t", plan.size()), Optional.of(new NewPartitionReassignment(ids)));
     }
-    cluster.run(3, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
-    Await.until(
-        "partitions to be reassigned to " + assignment,
-        TIMEOUT,
-        () ->
-            !cluster
-                .run(
-                    3,
-                    ApacheCliTool.REASSIGN_PARTITIONS,
-                    "--verify --preserve-throttles --reassignment-json-file " + file)
-                .contains("still in progress"));
-    cluster.run(
-        0, ApacheCliTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
+    KafkaTestSetupClient.admin(
+        cluster.bootstrap(), admin -> admin.alterPartitionReassignments(plan).all());
+    cluster
+        .everyBroker()
+        .awaitPartitions(
+            "t", "the replicas " + assignment, all -> replicas(all).equals(assignment));
+    electPreferredLeaders(cluster);
     awaitAssignment(cluster, "t", assignment);
   }
 
   private static void delete(MixedApacheCastellanKafkaCluster cluster, String topic) {
-    cluster.run(3, ApacheCliTool.TOPICS, "--delete --topic " + topic);
+    cluster.deleteTopics(topic);
     Await.until(
         "all replicas of " + topic + " to be deleted",
         TIMEOUT,
