@@ -14,7 +14,6 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
-import io.castellan.testing.FullMatrix;
 import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +30,6 @@ class BackupTest {
   @TempDir Path root;
 
   @Test
-  @FullMatrix
   void throughADirectory() throws Exception {
     backUpAndRestore(Files.createDirectory(root.resolve("backups")).toString(), 2, 1);
   }
@@ -67,6 +65,7 @@ class BackupTest {
         Set<CopyLoad.Entry> visible = CopyLoad.read(cluster.bootstrap(), ORDERS);
         expect(backup, 0, "Backup 2 of");
         fresh.startAll(KraftServer.CASTELLAN);
+        fresh.everyBroker().awaitBrokers(newBrokers);
         for (int i = 0; i < 5; i++) {
           load.awaitMore();
         }
@@ -90,7 +89,7 @@ class BackupTest {
 
         expect(backup, 0, "Backup 3 of");
         admin.deleteTopics(List.of(CopyLoad.STATE)).all().get();
-        cluster.awaitCaughtUp();
+        cluster.everyBroker().awaitNoTopic(CopyLoad.STATE);
         expect(restore + cluster.bootstrap() + " --topic " + CopyLoad.STATE, 0, "Restored 1 topic");
         load.expectIn(cluster.bootstrap());
       }

@@ -4,12 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.charset.StandardCharsets;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +48,7 @@ final class CopyLoad implements AutoCloseable {
   static final String ORDERS = "orders";
   static final String STATE = "state";
   static final String GROUP = "billing";
-  static final Duration TIMEOUT = Duration.ofSeconds(120);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** A record with everything that a copy must keep. */
   record Entry(
@@ -66,8 +68,7 @@ final class CopyLoad implements AutoCloseable {
   /** Returns once compaction has left gaps. */
   CopyLoad(String bootstrap, int replicas) throws Exception {
     try (Admin admin = admin(bootstrap)) {
-      Await.until(
-          "the brokers", TIMEOUT, () -> admin.describeCluster().nodes().get().size() >= replicas);
+      EveryBroker.of(bootstrap).awaitBrokers(replicas);
       admin
           .createTopics(
               List.of(
@@ -84,6 +85,7 @@ final class CopyLoad implements AutoCloseable {
           .all()
           .get();
     }
+    List.of(ORDERS, STATE).forEach(EveryBroker.of(bootstrap)::awaitTopic);
     for (String codec : List.of("zstd", "none")) {
       producers.add(threads.submit(() -> produce(bootstrap, codec)));
     }

@@ -20,7 +20,7 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
-import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
@@ -207,9 +207,7 @@ class MirrorTest {
     assertTrue(rest.removeAll(consumed));
     assertEquals(rest, CopyLoad.consume(target.bootstrap()));
 
-    if (CompatibilityMatrix.isFull()) {
-      swapBack(load, target);
-    }
+    swapBack(load, target);
   }
 
   /**
@@ -272,6 +270,7 @@ class MirrorTest {
   private static void changeLeaders(String bootstrap) throws Exception {
     try (Admin admin = CopyLoad.admin(bootstrap)) {
       List<String> topics = List.of(ORDERS, CopyLoad.STATE);
+      topics.forEach(EveryBroker.of(bootstrap)::awaitInSync);
       Map<TopicPartition, Optional<NewPartitionReassignment>> moves = new HashMap<>();
       admin
           .describeTopics(topics)
@@ -311,7 +310,7 @@ class MirrorTest {
   }
 
   private static void start(KraftCluster cluster, KraftServer server) {
-    cluster.format(server);
+    cluster.format(KraftServer.CASTELLAN);
     cluster.startAll(server);
   }
 
@@ -342,20 +341,16 @@ class MirrorTest {
     var pattern =
         new ResourcePattern(
             type, type == ResourceType.CLUSTER ? "kafka-cluster" : "*", PatternType.LITERAL);
+    List<AclBinding> acls =
+        Stream.of(operations)
+            .map(
+                operation ->
+                    new AccessControlEntry("User:mirror", "*", operation, AclPermissionType.ALLOW))
+            .map(entry -> new AclBinding(pattern, entry))
+            .toList();
     try (Admin admin = cluster.admin()) {
-      admin
-          .createAcls(
-              Stream.of(operations)
-                  .map(
-                      operation ->
-                          new AclBinding(
-                              pattern,
-                              new AccessControlEntry(
-                                  "User:mirror", "*", operation, AclPermissionType.ALLOW)))
-                  .toList())
-          .all()
-          .get();
+      admin.createAcls(acls).all().get();
     }
-    cluster.awaitCaughtUp();
+    acls.forEach(cluster.everyBroker()::awaitAcl);
   }
 }
