@@ -14,7 +14,6 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
-import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,8 +47,7 @@ class AmqpBrowserTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    ThirdParty.require(
-        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    HeadlessBrowser.requireInstalled();
     Path conf =
         Files.write(
             directory.resolve("rabbitmq.conf"),

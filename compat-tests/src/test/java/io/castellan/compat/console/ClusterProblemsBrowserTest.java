@@ -11,7 +11,6 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
-import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,8 +60,7 @@ class ClusterProblemsBrowserTest {
 
   @BeforeAll
   static void startBrowser(@TempDir Path home) throws IOException {
-    ThirdParty.require(
-        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    HeadlessBrowser.requireInstalled();
     browser = new HeadlessBrowser(home.resolve("browser"), home.resolve("downloads"));
   }
 

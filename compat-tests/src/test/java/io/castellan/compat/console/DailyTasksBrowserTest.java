@@ -9,7 +9,6 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
-import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -63,8 +62,7 @@ class DailyTasksBrowserTest {
 
   @BeforeAll
   static void startEverything(@TempDir Path directory) throws Exception {
-    ThirdParty.require(
-        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    HeadlessBrowser.requireInstalled();
     int zooKeeperPort = FreePorts.free();
     int kafkaPort = FreePorts.free();
     int consolePort = FreePorts.free();

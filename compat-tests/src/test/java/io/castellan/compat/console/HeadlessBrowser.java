@@ -4,9 +4,11 @@ import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,10 +23,14 @@ import org.openqa.selenium.By;
 import org.openqa.selenium.Dimension;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
+import org.openqa.selenium.chrome.AddHasCdp;
 import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.logging.LogType;
+import org.openqa.selenium.remote.HttpCommandExecutor;
+import org.openqa.selenium.remote.RemoteExecuteMethod;
 import org.openqa.selenium.remote.RemoteWebDriver;
+import org.openqa.selenium.remote.http.HttpClient;
 
 /**
  * A headless Chromium that finds fields by their labels and buttons by their text, as a user does.
@@ -36,10 +42,14 @@ final class HeadlessBrowser implements AutoCloseable {
   private static final int HEIGHT = 900;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+  /** Debian's build of Chromium without the tabs and toolbars, which are costly even if unseen. */
+  private static final Path HEADLESS_SHELL = Path.of("/usr/lib/chromium/chromium-headless-shell");
+
   private final ServerProcess chromeDriver;
   private final RemoteWebDriver driver;
 
   HeadlessBrowser(Path directory, Path downloads) throws IOException {
+    Files.createDirectories(downloads);
     int port = FreePorts.free();
     chromeDriver =
         ServerProcess.start(
@@ -51,11 +61,13 @@ final class HeadlessBrowser implements AutoCloseable {
             TIMEOUT);
     ChromeOptions options =
         new ChromeOptions()
-            .setBinary(onPath("chromium").orElseThrow().toFile())
+            .setBinary(browser().orElseThrow().toFile())
             .addArguments(
                 "--headless",
                 "--disable-gpu",
                 "--disable-quic",
+                // Otherwise each navigation gets a new frame and compositor.
+                "--disable-features=BackForwardCache,RenderDocument",
                 "--disable-background-networking",
                 "--disable-component-update",
                 "--disable-dev-shm-usage",
@@ -63,24 +75,41 @@ final class HeadlessBrowser implements AutoCloseable {
                 "--hide-scrollbars",
                 "--window-size=" + DEFAULT_WIDTH + "," + HEIGHT,
                 "--user-data-dir=" + directory.resolve("profile"));
+    if (Files.isExecutable(HEADLESS_SHELL)) {
+      options.setCapability("browserName", "chrome-headless-shell");
+    }
     if (System.getProperty("user.name").equals("root")) {
       // Chromium refuses to start as root unless its sandbox is disabled.
       options.addArguments("--no-sandbox");
     }
-    options.setExperimentalOption(
-        "prefs",
-        Map.of("download.default_directory", Files.createDirectories(downloads).toString()));
     options.setCapability("goog:loggingPrefs", Map.of(LogType.BROWSER, "SEVERE"));
     try {
-      driver = new RemoteWebDriver(URI.create("http://127.0.0.1:" + port).toURL(), options, false);
+      URL url = URI.create("http://127.0.0.1:" + port).toURL();
+      HttpClient http = HttpClient.Factory.createDefault().createClient(url);
+      AddHasCdp devTools = new AddHasCdp();
+      driver =
+          new RemoteWebDriver(
+              new HttpCommandExecutor(http, devTools.getAdditionalCommands(), url), options);
+      // The headless shell has no preferences in which to name the directory.
+      devTools
+          .getImplementation(options, new RemoteExecuteMethod(driver))
+          .executeCdpCommand(
+              "Browser.setDownloadBehavior",
+              Map.of("behavior", "allow", "downloadPath", downloads.toString()));
     } catch (RuntimeException e) {
       chromeDriver.close();
       throw e;
     }
   }
 
-  static boolean isInstalled() {
-    return onPath("chromium").isPresent() && onPath("chromedriver").isPresent();
+  static void requireInstalled() {
+    ThirdParty.require(
+        browser().isPresent() && onPath("chromedriver").isPresent(),
+        "chromium and chromedriver are not on the PATH");
+  }
+
+  private static Optional<Path> browser() {
+    return Optional.of(HEADLESS_SHELL).filter(Files::isExecutable).or(() -> onPath("chromium"));
   }
 
   private static Optional<Path> onPath(String program) {

@@ -10,8 +10,8 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
-import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -72,8 +72,7 @@ class RecordsBrowserTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    ThirdParty.require(
-        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    HeadlessBrowser.requireInstalled();
     List<String> properties =
         List.of(
             "castellan.console.listener=127.0.0.1:" + CONSOLE_PORT,
@@ -149,7 +148,7 @@ class RecordsBrowserTest {
   @Test
   void userFindsAndExportsAvroRecords() throws IOException {
     open("/topics/orders/messages").expect("{\"id\":29,\"status\":\"PAID\"}", "30 records");
-    saveScreenshots("list");
+    checkLayout("list");
     browser.type("Value contains", "\"status\": \"FAILED\"").click("Search");
     expectOrders(23, 13, 3);
     browser
@@ -157,7 +156,7 @@ class RecordsBrowserTest {
         .type("Expression", "value.id > 5 &&")
         .click("Search")
         .expect("The expression is not valid");
-    saveScreenshots("invalid-filter");
+    checkLayout("invalid-filter");
     browser.type("Expression", "value.id > 20 || headers.source == \"web\"").click("Search");
     expectOrders(23);
     browser.click("Export").click("CSV").expect("Exported 1 record to orders.csv.");
@@ -170,7 +169,7 @@ class RecordsBrowserTest {
         .click("Search")
         .expect("Only partition");
     expectOrders(16, 1);
-    saveScreenshots("exact-key");
+    checkLayout("exact-key");
     browser
         .click("Search all partitions")
         .await("all partitions", () -> !browser.text().contains("Only partition"));
@@ -202,14 +201,14 @@ class RecordsBrowserTest {
         .type("Value", "{\"cents\": 150, \"currency\": \"EUR\"}")
         .click("Write JSON that matches this schema")
         .expect("message Payment");
-    saveScreenshots("produce");
+    checkLayout("produce");
     browser.click("Produce").expect("{\"cents\":150,\"currency\":\"EUR\"}", "Protobuf");
     searchAndExport("payments", "value.cents > 100", "\"\"cents\"\":150");
 
     open("/topics/mixed/messages/0/0")
         .expect("\"status\": \"" + MARKUP + "\"")
         .click("Send again or copy");
-    saveScreenshots("record");
+    checkLayout("record");
     browser
         .type("To topic", "retries")
         .click("Send a copy")
@@ -239,44 +238,44 @@ class RecordsBrowserTest {
         .click("Offset 1 of partition 0")
         .click("Double")
         .expect("2.5");
-    saveScreenshots("number");
+    checkLayout("number");
     open("/topics/__consumer_offsets/messages")
         .expect("\"type\":\"OffsetCommit\",\"group\":\"billing\"", "{\"offset\":1,");
-    saveScreenshots("internal");
+    checkLayout("internal");
   }
 
   @Test
   void committedOffsetLeadsToTheRecordThatTheConsumerCannotRead() throws IOException {
     open("/groups/billing").expect("mixed");
-    saveScreenshots("group");
+    checkLayout("group");
     browser
         .clickInRow("mixed", "1")
         .expect("2 records", "It cannot be read as Avro", "Schema 777 not available", "FAILED");
-    saveScreenshots("undecodable");
+    checkLayout("undecodable");
     browser
         .click("Offset 1 of partition 0")
         .expect("Partition 0, offset 1", "It cannot be read as Avro", "00000000  00 00 00 00");
-    saveScreenshots("mismatch");
+    checkLayout("mismatch");
     browser.click("Schema 1").expect("orders-value, version 1", MARKUP);
-    saveScreenshots("schema-id");
+    checkLayout("schema-id");
   }
 
   @Test
   void userComparesVersionsAndLearnsWhyAChangeIsIncompatible() throws IOException {
     open("/topics").click("Schemas").expect("3 subjects", "Protobuf", "JSON Schema");
-    saveScreenshots("subjects");
+    checkLayout("subjects");
     browser
         .click("orders-value")
         .expect("BACKWARD", "\"long\"")
         .select("Version", "1")
         .expect("\"int\"", MARKUP);
-    saveScreenshots("subject");
+    checkLayout("subject");
     browser
         .click("Compare versions")
         .expect("It is backward compatible.", "It is not forward compatible.");
     assertEquals(
         "\"type\": \"long\"", browser.evaluate("document.querySelector('ins').textContent.trim()"));
-    saveScreenshots("compare");
+    checkLayout("compare");
     browser.click("Check a change").click("Check").expect("The registry would accept");
     browser
         .type("New schema", ORDER.formatted("", ",{\"name\":\"total\",\"type\":\"double\"}"))
@@ -285,7 +284,7 @@ class RecordsBrowserTest {
     assertTrue(
         browser.evaluate("document.querySelector('.reasons').textContent").contains("total"));
     browser.evaluate("document.querySelector('.reasons').scrollIntoView({block: 'center'})");
-    saveScreenshots("check");
+    checkLayout("check");
   }
 
   @Test
@@ -349,11 +348,14 @@ class RecordsBrowserTest {
         () -> browser.evaluate(shown).equals(Arrays.toString(ids)));
   }
 
-  private static void saveScreenshots(String name) throws IOException {
+  /** Checks that the page fits its window, and in the full matrix saves it in both themes. */
+  private static void checkLayout(String name) throws IOException {
     assertEquals("0", browser.horizontalOverflow());
-    for (String theme : List.of("dark", "light")) {
-      browser.evaluate("document.documentElement.dataset.theme = '" + theme + "'");
-      browser.saveScreenshot(SCREENSHOTS.resolve(theme + "-records-" + name + ".png"));
+    if (CompatibilityMatrix.isFull()) {
+      for (String theme : List.of("dark", "light")) {
+        browser.evaluate("document.documentElement.dataset.theme = '" + theme + "'");
+        browser.saveScreenshot(SCREENSHOTS.resolve(theme + "-records-" + name + ".png"));
+      }
     }
   }
 

@@ -10,7 +10,6 @@ import com.sun.net.httpserver.HttpServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FullMatrix;
-import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -127,8 +126,7 @@ class WebConsoleBrowserTest {
 
   @BeforeAll
   static void startClusterAndLogIn(@TempDir Path directory) throws Exception {
-    ThirdParty.require(
-        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    HeadlessBrowser.requireInstalled();
     cluster = new SecuredWebConsoleTestCluster(directory, startWebhook());
     downloads = directory.resolve("downloads");
     browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
