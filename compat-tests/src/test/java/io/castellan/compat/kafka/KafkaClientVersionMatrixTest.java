@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -55,6 +56,12 @@ class KafkaClientVersionMatrixTest {
 
   private static ApacheCliToolRunner tools(ApacheRelease release) {
     return TOOLS.computeIfAbsent(release, ApacheCliToolRunner::withTestClients);
+  }
+
+  /** The tools of 0.8 leave busy threads behind, so the next test gets a new JVM. */
+  @AfterEach
+  void stopOldestTools() {
+    tools(ApacheRelease.KAFKA_0_8_2_2).close();
   }
 
   @AfterAll
@@ -189,10 +196,6 @@ class KafkaClientVersionMatrixTest {
           offsets.contains("%s 0 %d %2$d 0 ".formatted(CONSOLE, consoleLines.size())), offsets);
     }
     tools.runPerfTools("measured", 500);
-    if (!release.isAtLeast(0, 9)) {
-      // These tools leave threads running, so later tests get a new JVM.
-      runner.close();
-    }
   }
 
   @Test
