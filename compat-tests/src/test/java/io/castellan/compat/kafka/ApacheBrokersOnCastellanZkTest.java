@@ -10,11 +10,14 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
-import io.castellan.testing.FullMatrix;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,11 +25,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests Apache Kafka brokers on Castellan's ZooKeeper through restarts, a controller crash, a
- * controller pause longer than its session timeout, topic deletion and config changes. Each run
- * takes a minute or two, so the default build runs only {@link BrokerZooKeeperInteropTest}.
+ * controller pause longer than its session timeout, topic deletion and config changes.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@FullMatrix
+@RealTimers
 @ZooKeeperOnly
 class ApacheBrokersOnCastellanZkTest {
   private static final List<String> MESSAGES = List.of("one", "two", "three");
@@ -37,6 +39,7 @@ class ApacheBrokersOnCastellanZkTest {
       names = {"KAFKA_2_7_2", "KAFKA_3_9_2"})
   void apacheBrokersSurviveControllerFailuresAndRestarts(
       ApacheRelease release, @TempDir Path directory) {
+    CompatibilityMatrix.sample(release == ApacheRelease.KAFKA_3_9_2);
     int port = FreePorts.free();
     try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
         TwoBrokerApacheKafkaCluster pair =
@@ -44,6 +47,7 @@ class ApacheBrokersOnCastellanZkTest {
       pair.start(0);
       pair.start(1);
       pair.awaitRegistered(0, 1);
+      EveryBroker.of(pair.bootstrap()).awaitBrokers(2);
       createAlterAndDeleteTopics(pair);
       verifyControllerFailover(pair);
       verifyPausedControllerLosesSession(pair);
@@ -69,9 +73,7 @@ class ApacheBrokersOnCastellanZkTest {
     assertTrue(
         pair.znode("/config/topics/kept").contains("\"retention.ms\":\"86400000\""),
         () -> pair.znode("/config/topics/kept"));
-    String described =
-        pair.run(0, ApacheCliTool.CONFIGS, "--describe --entity-type brokers --entity-name 1");
-    assertTrue(described.contains("log.cleaner.threads=2"), described);
+    pair.awaitConfig(1, "log.cleaner.threads", "2");
     pair.run(0, ApacheCliTool.TOPICS, "--alter --topic kept --partitions 5");
     pair.awaitInSync("kept", 5);
     pair.run(0, ApacheCliTool.TOPICS, "--delete --topic gone");
@@ -150,10 +152,7 @@ class ApacheBrokersOnCastellanZkTest {
   }
 
   private static void create(TwoBrokerApacheKafkaCluster pair, String topic) {
-    pair.run(
-        0,
-        ApacheCliTool.TOPICS,
-        "--create --topic " + topic + " --partitions 4 --replication-factor 2");
+    KafkaTestSetupClient.createTopic(pair.bootstrap(), new NewTopic(topic, 4, (short) 2));
     pair.awaitInSync(topic, 4);
   }
 }

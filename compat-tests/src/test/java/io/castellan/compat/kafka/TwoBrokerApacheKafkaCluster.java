@@ -10,6 +10,7 @@ import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.config.ConfigResource;
 
 /**
  * Two Apache Kafka brokers, with ids 0 and 1, on one ZooKeeper, together with the tools of their
@@ -45,7 +47,8 @@ final class TwoBrokerApacheKafkaCluster implements AutoCloseable {
     this.directory = directory;
     this.connect = connect;
     this.tools = new ApacheCliToolRunner(release);
-    this.client = ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
+    this.client =
+        ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3).withSharedClassLoader();
   }
 
   void start(int id) {
@@ -58,8 +61,13 @@ final class TwoBrokerApacheKafkaCluster implements AutoCloseable {
             connect,
             "broker.id=" + id,
             "offsets.topic.replication.factor=2",
+            "log.cleaner.dedupe.buffer.size=4194304",
             "zookeeper.session.timeout.ms=" + SESSION_TIMEOUT.toMillis(),
             "controlled.shutdown.retry.backoff.ms=500"));
+  }
+
+  String bootstrap() {
+    return "127.0.0.1:" + ports[0] + ",127.0.0.1:" + ports[1];
   }
 
   ServerProcess broker(int id) {
@@ -103,15 +111,19 @@ final class TwoBrokerApacheKafkaCluster implements AutoCloseable {
 
   /** Waits until all partitions of a topic have both brokers in their ISR. */
   void awaitInSync(String topic, int partitions) {
-    Pattern both = Pattern.compile("Isr: (0,1|1,0)\\b");
-    Await.until(
-        topic + " to be in sync on both brokers",
-        TIMEOUT,
-        () ->
-            both.matcher(run(0, ApacheCliTool.TOPICS, "--describe --topic " + topic))
-                    .results()
-                    .count()
-                == partitions);
+    EveryBroker.of(bootstrap())
+        .awaitPartitions(
+            topic,
+            "both brokers in sync",
+            all ->
+                all.size() == partitions
+                    && all.stream().allMatch(each -> each.isrNodes().size() == 2));
+  }
+
+  void awaitConfig(int id, String key, String value) {
+    EveryBroker.of(List.of(ports[id]))
+        .awaitConfig(
+            new ConfigResource(ConfigResource.Type.BROKER, Integer.toString(id)), key, value);
   }
 
   /** Waits until a znode has been deleted. */
