@@ -18,6 +18,7 @@ import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.RealTimers;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
@@ -140,6 +141,7 @@ class KraftQuorumCompatTest {
 
   @ParameterizedTest(name = "led by {0}, followed by {1}")
   @CsvSource({"CASTELLAN, APACHE_4_4", "APACHE_4_4, CASTELLAN"})
+  @RealTimers
   void staticVotersBecomeDynamic(
       KraftServer leader, KraftServer follower, @TempDir Path directory) {
     try (KraftCluster cluster =
@@ -177,6 +179,7 @@ class KraftQuorumCompatTest {
   }
 
   @Test
+  @RealTimers
   void controllersJoinByThemselvesUnderEitherLeader(@TempDir Path directory) {
     List<String> config = List.of("controller.quorum.auto.join.enable=true");
     try (KraftCluster cluster =

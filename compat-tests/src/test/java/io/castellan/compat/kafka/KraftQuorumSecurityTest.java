@@ -12,6 +12,7 @@ import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.KafkaRequests;
+import io.castellan.testing.RealTimers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * listener SECURE; the plaintext one is only for the test's view of the quorum.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 class KraftQuorumSecurityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

@@ -23,6 +23,7 @@ import io.castellan.compat.kafka.VerifyingConsumer;
 import io.castellan.compat.kafka.VerifyingTransactionalProducer;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.RealTimers;
 import java.io.File;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,6 +56,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * default three events happen; the full matrix adds random ones for three minutes.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 class TieredFaultsTest {
   private static final Duration RANDOM_EVENTS =
       Duration.ofSeconds(
