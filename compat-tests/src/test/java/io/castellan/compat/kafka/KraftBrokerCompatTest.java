@@ -32,7 +32,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -106,7 +105,7 @@ class KraftBrokerCompatTest {
         "metadata.log.dir=" + workspace.directory("metadata"),
         "castellan.amqp.enable=true",
         "castellan.amqp.config.file=" + amqpConfig);
-    cluster.format(KraftServer.APACHE_4_4);
+    cluster.format(KraftServer.CASTELLAN);
     cluster.start(KraftServer.APACHE_4_4, 1);
     cluster.start(KraftServer.CASTELLAN, CASTELLAN);
   }
@@ -129,26 +128,22 @@ class KraftBrokerCompatTest {
       String output = client.run(OldAdminClient.class, bootstrap);
       assertTrue(output.contains("TopicExistsException: Topic 'kept' already exists"), output);
     }
-    Await.until(
-        "the topics",
-        TIMEOUT,
-        () -> {
-          Set<String> topics = admin.listTopics().names().get();
-          return topics.contains("kept") && !topics.contains("deleted");
-        });
+    cluster.everyBroker().awaitTopic("kept");
+    cluster.everyBroker().awaitNoTopic("deleted");
     try (KafkaTestSetupClient client = new KafkaTestSetupClient(ApacheRelease.KAFKA_1_1_1)) {
       String entity = "--entity-type brokers --entity-name " + CASTELLAN;
       client.run(
           ApacheCliTool.CONFIGS,
           bootstrap,
           entity + " --alter --add-config log.cleaner.backoff.ms=4321");
-      Await.until(
-          "the config",
-          TIMEOUT,
-          () ->
-              client
-                  .run(ApacheCliTool.CONFIGS, bootstrap, entity + " --describe")
-                  .contains("log.cleaner.backoff.ms=4321"));
+      cluster
+          .everyBroker()
+          .awaitConfig(
+              new ConfigResource(ConfigResource.Type.BROKER, "" + CASTELLAN),
+              "log.cleaner.backoff.ms",
+              "4321");
+      String described = client.run(ApacheCliTool.CONFIGS, bootstrap, entity + " --describe");
+      assertTrue(described.contains("log.cleaner.backoff.ms=4321"), described);
     }
   }
 
@@ -218,15 +213,15 @@ class KraftBrokerCompatTest {
   @Test
   void onlyThePartitionsOfAFailedLogDirectoryMove() throws Exception {
     cluster.allowError(LogDirFailureParityTest.EXPECTED_LOG_ERRORS);
-    cluster.add(Roles.BROKER, APACHE).format(KraftServer.APACHE_4_4);
+    cluster.add(Roles.BROKER, APACHE).format(KraftServer.CASTELLAN);
     cluster.start(KraftServer.APACHE_4_4, APACHE);
     // Apache's follower logs the error code with which a leader responds for a failed directory.
     cluster.process(APACHE).expectLogError("Error for partition t-0 .*\\n.*KafkaStorageException");
     List<Integer> replicas = List.of(CASTELLAN, APACHE);
     admin.createTopics(List.of(new NewTopic("t", Map.of(0, replicas, 1, replicas)))).all().get();
+    cluster.everyBroker().awaitInSync("t");
     try (AckedRecordDurabilityVerifier producers =
         new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", 2)) {
-      producers.throttle(Duration.ofMillis(50));
       producers.awaitMore(100);
       for (int partition = 0; partition < 2; partition++) {
         moveReplica(partition, logDirs.get(partition));
@@ -297,24 +292,20 @@ class KraftBrokerCompatTest {
   }
 
   private void awaitPartitions(String... expected) {
-    Await.until(
-        "partitions with " + List.of(expected),
-        TIMEOUT,
-        () -> {
-          List<String> found =
-              admin.describeTopics(List.of("t")).allTopicNames().get().values().stream()
-                  .flatMap(topic -> topic.partitions().stream())
-                  .map(
-                      p ->
-                          "leader "
-                              + p.leader().id()
-                              + " ISR "
-                              + p.isr().stream().map(node -> node.id()).sorted().toList())
-                  .toList();
-          if (!found.equals(List.of(expected))) {
-            throw new IllegalStateException(found.toString());
-          }
-          return true;
-        });
+    cluster
+        .everyBroker()
+        .awaitPartitions(
+            "t",
+            List.of(expected).toString(),
+            all ->
+                all.stream()
+                    .map(
+                        p ->
+                            "leader "
+                                + p.leaderId()
+                                + " ISR "
+                                + p.isrNodes().stream().sorted().toList())
+                    .toList()
+                    .equals(List.of(expected)));
   }
 }

@@ -8,9 +8,8 @@ import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
-import io.castellan.testing.KafkaRequests;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,8 +20,6 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,10 +32,11 @@ import org.junit.jupiter.params.provider.EnumSource;
  * implementation leads the mixed quorum while a node of the other is killed.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 class KraftRollingMigrationTest {
   private static final int PARTITIONS = 3;
   private static final long RECORDS_PER_STEP = 200;
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration PAUSE = Duration.ofMillis(200);
 
   @TempDir Path directory;
 
@@ -121,10 +119,10 @@ class KraftRollingMigrationTest {
       admin = cluster.admin();
       createTopic("idempotent", PARTITIONS);
       createTopic("transactional", PARTITIONS);
+      awaitInSync();
       producers = new AckedRecordDurabilityVerifier(cluster.bootstrap(), "idempotent", PARTITIONS);
       transactions =
           new VerifyingTransactionalProducer(cluster.bootstrap(), "transactional", PARTITIONS);
-      producers.throttle(PAUSE);
       transactions.throttle(PAUSE);
       awaitProgress();
     }
@@ -138,6 +136,7 @@ class KraftRollingMigrationTest {
     void killAndReplace(int id, KraftServer server, int leader) throws Exception {
       cluster.makeLeader(leader);
       awaitInSync();
+      producers.awaitMore(RECORDS_PER_STEP);
       cluster.kill(id);
       restart(id, server);
     }
@@ -152,44 +151,30 @@ class KraftRollingMigrationTest {
     }
 
     private void awaitProgress() {
-      producers.awaitMore(RECORDS_PER_STEP);
       transactions.awaitCommit();
+      producers.awaitMore(RECORDS_PER_STEP);
     }
 
     private void createTopic(String name, int partitions) throws Exception {
-      Await.until(
-          "three brokers",
-          Duration.ofSeconds(60),
-          () -> admin.describeCluster().nodes().get().size() == 3);
+      cluster.everyBroker().awaitBrokers(3);
       NewTopic topic = new NewTopic(name, partitions, (short) 3);
       topicIds.put(name, admin.createTopics(List.of(topic)).topicId(name).get());
     }
 
     /** Waits until every broker reports full ISRs, because the next step takes a replica away. */
     private void awaitInSync() {
-      for (int id : cluster.brokers()) {
-        Await.until(
-            "broker " + id + " to report every topic, with all replicas in sync",
-            Duration.ofSeconds(90),
-            () -> {
-              MetadataResponseData metadata =
-                  KafkaRequests.send(
-                      cluster.port(id),
-                      new MetadataRequestData().setTopics(null),
-                      12,
-                      MetadataResponseData.class,
-                      Duration.ofSeconds(10));
-              Map<String, Uuid> found = new TreeMap<>();
-              metadata.topics().forEach(topic -> found.put(topic.name(), topic.topicId()));
-              if (!found.entrySet().containsAll(topicIds.entrySet())
-                  || metadata.topics().stream()
-                      .flatMap(topic -> topic.partitions().stream())
-                      .anyMatch(partition -> partition.isrNodes().size() < 3)) {
-                throw new IllegalStateException(metadata.toString());
-              }
-              return true;
-            });
-      }
+      cluster
+          .everyBroker()
+          .awaitMetadata(
+              "every topic, with all replicas in sync",
+              metadata -> {
+                Map<String, Uuid> found = new TreeMap<>();
+                metadata.topics().forEach(topic -> found.put(topic.name(), topic.topicId()));
+                return found.entrySet().containsAll(topicIds.entrySet())
+                    && metadata.topics().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .allMatch(partition -> partition.isrNodes().size() == 3);
+              });
     }
 
     void stopAndVerify() {

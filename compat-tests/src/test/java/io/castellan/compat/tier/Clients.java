@@ -1,6 +1,7 @@
 package io.castellan.compat.tier;
 
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,6 +38,10 @@ final class Clients implements AutoCloseable {
 
   Admin admin() {
     return admin;
+  }
+
+  EveryBroker everyBroker() {
+    return EveryBroker.of(bootstrap);
   }
 
   /** Returns the shared producer, which is idempotent. */

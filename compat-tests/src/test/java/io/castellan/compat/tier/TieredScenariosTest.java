@@ -158,8 +158,7 @@ class TieredScenariosTest {
                 ? new TwoBrokers.ZooKeeper(workspace, config)
                 : new TwoBrokers.Kraft(server(), workspace, config));
     clients = own(new Clients(brokers.bootstrap()));
-    Await.until(
-        "both brokers", TIMEOUT, () -> get(clients.admin().describeCluster().nodes()).size() == 2);
+    clients.everyBroker().awaitBrokers(2);
   }
 
   /** Returns the lines that make a broker use the store. */
@@ -730,17 +729,13 @@ class TieredScenariosTest {
   private static void create(Clients clients, String name, String... settings) {
     NewTopic topic = new NewTopic(name, 1, (short) 1).configs(Clients.parse(settings));
     get(clients.admin().createTopics(List.of(topic)).all());
+    clients.everyBroker().awaitTopic(name);
   }
 
   private Config describe(ConfigResource.Type type, String name) {
     ConfigResource resource = new ConfigResource(type, name);
-    List<Config> found = new ArrayList<>();
-    // The broker that is asked may not know of a new topic yet.
-    Await.until(
-        "the config of " + resource,
-        TIMEOUT,
-        () -> found.addAll(get(clients.admin().describeConfigs(List.of(resource)).all()).values()));
-    return found.get(0);
+    return requireNonNull(
+        get(clients.admin().describeConfigs(List.of(resource)).all()).get(resource));
   }
 
   /** Sets a quota to one byte a second. */

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Future;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -66,6 +67,7 @@ final class TieredTopic {
     config.putAll(Clients.parse(settings));
     NewTopic topic = new NewTopic(name, Map.of(0, replicas)).configs(config);
     id = get(clients.admin().createTopics(List.of(topic)).topicId(name));
+    clients.everyBroker().awaitTopic(name);
     Await.until("a leader of " + name, TIMEOUT, () -> end() == 0);
   }
 
@@ -81,8 +83,14 @@ final class TieredTopic {
     return id;
   }
 
+  /** Changes the config, and waits until every broker has the values that were set. */
   void alter(String... settings) {
     clients.alter(ConfigResource.Type.TOPIC, name(), settings);
+    ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, name());
+    Stream.of(settings)
+        .map(setting -> setting.split("=", 2))
+        .filter(pair -> pair.length == 2)
+        .forEach(pair -> clients.everyBroker().awaitConfig(topic, pair[0], pair[1]));
   }
 
   void write(int count) {
@@ -232,6 +240,13 @@ final class TieredTopic {
           }
           return true;
         });
+    clients
+        .everyBroker()
+        .awaitPartitions(
+            name(),
+            "leader " + replicas[0],
+            all ->
+                all.get(0).leaderId() == replicas[0] && all.get(0).replicaNodes().equals(target));
   }
 
   /** Returns the new log start offset. */
@@ -243,5 +258,6 @@ final class TieredTopic {
 
   void delete() {
     get(clients.admin().deleteTopics(List.of(name())).all());
+    clients.everyBroker().awaitNoTopic(name());
   }
 }
