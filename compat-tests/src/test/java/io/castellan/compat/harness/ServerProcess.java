@@ -203,7 +203,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /** Throws if the check of the log is enabled and finds an unexpected error. */
-  void checkLog() {
+  public void checkLog() {
     if (logErrorCheck != null) {
       logErrorCheck.check(name, output());
     }

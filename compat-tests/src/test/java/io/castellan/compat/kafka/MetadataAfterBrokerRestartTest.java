@@ -18,10 +18,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a restarting broker returns all topics and leaders from the moment that its port
@@ -50,9 +49,8 @@ class MetadataAfterBrokerRestartTest {
         "zookeeper.session.timeout.ms=6000");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void firstMetadataResponseListsAllLeaders(boolean killed) throws Exception {
+  @Test
+  void firstMetadataResponseListsAllLeaders() throws Exception {
     for (String name : List.of("zookeeper", "broker-0", "broker-1")) {
       Files.createDirectory(directory.resolve(name));
     }
@@ -62,15 +60,20 @@ class MetadataAfterBrokerRestartTest {
       try (RawKafkaConnection connection = new RawKafkaConnection(controllerPort)) {
         RawProtocolTopicCreator.create(connection, Map.of("t", Map.of()), PARTITIONS);
       }
-      try (ServerProcess first = start(1, port)) {
-        if (killed) {
-          first.kill();
+      start(1, port).stop();
+      for (String ending : List.of("a clean stop", "a kill")) {
+        CompletableFuture<String> result =
+            CompletableFuture.supplyAsync(this::fetchMetadataOnceListening);
+        try (ServerProcess restarted = start(1, port)) {
+          assertEquals(
+              "error 0, led " + PARTITIONS,
+              result.join(),
+              () -> "after " + ending + "\n" + restarted.output());
+          if (ending.equals("a clean stop")) {
+            restarted.checkLog();
+            restarted.kill();
+          }
         }
-      }
-      CompletableFuture<String> result =
-          CompletableFuture.supplyAsync(this::fetchMetadataOnceListening);
-      try (ServerProcess second = start(1, port)) {
-        assertEquals("error 0, led " + PARTITIONS, result.join(), second::output);
       }
       assertTrue(controller.isAlive() && zooKeeper.isAlive());
     }
