@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.BrokerKillingProducer;
 import io.castellan.compat.client.PrefixFilteredRecordPrinter;
 import io.castellan.compat.client.TopicRecreationCrashClient;
-import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
@@ -15,10 +14,10 @@ import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +31,7 @@ class BrokerCrashDurabilityTest {
 
   @Test
   void keepsEveryAcknowledgedRecord(@TempDir Path directory) {
-    List<Set<String>> acknowledged = new ArrayList<>();
+    Set<String> acknowledged = new HashSet<>();
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2).withSharedClassLoader()) {
       for (int round = 0; round < ROUNDS; round++) {
@@ -43,14 +42,12 @@ class BrokerCrashDurabilityTest {
           assertTrue(
               servers.startTime().compareTo(MAX_RESTART_TIME) < 0,
               () -> "restart took " + servers.startTime());
-          acknowledged.add(Set.copyOf(loadUntilKilled(client, servers, round)));
+          acknowledged.addAll(loadUntilKilled(client, servers, round));
         }
-        assertNoRecordLost(client, directory, acknowledged, round);
-      }
-      for (int round = 0; round < ROUNDS; round++) {
-        // Check the records of every round again, because a later kill must not lose records from
-        // an earlier round.
-        assertNoRecordLost(client, directory, acknowledged, round);
+        // A kill must not lose the records of earlier rounds either.
+        Set<String> lost = new HashSet<>(acknowledged);
+        lost.removeAll(stored(client, directory, ""));
+        assertEquals(Set.of(), lost, "records lost in round " + round);
       }
     }
   }
@@ -77,7 +74,7 @@ class BrokerCrashDurabilityTest {
               untilKilled(client, TopicRecreationCrashClient.class, servers, killAt, round);
         }
         if (!acknowledged.isEmpty()) {
-          Set<String> stored = stored(client, directory, round);
+          Set<String> stored = stored(client, directory, valuePrefix(round));
           Set<String> lost = new HashSet<>(acknowledged);
           lost.removeAll(stored);
           assertEquals(Set.of(), lost, "records lost in round " + round);
@@ -90,27 +87,10 @@ class BrokerCrashDurabilityTest {
     }
   }
 
-  private static void assertNoRecordLost(
-      ApacheCliToolRunner client, Path directory, List<Set<String>> acknowledged, int round) {
-    Set<String> lost = new HashSet<>(acknowledged.get(round));
-    lost.removeAll(stored(client, directory, round));
-    assertEquals(Set.of(), lost, "records lost in round " + round);
-  }
-
   private static List<String> loadUntilKilled(
       ApacheCliToolRunner client, SingleBrokerClusterProcesses servers, int round) {
     if (round == 0) {
-      CliToolResult created =
-          client.run(
-              ApacheCliTool.TOPICS,
-              "--bootstrap-server",
-              servers.bootstrap(),
-              "--create",
-              "--topic",
-              TOPIC,
-              "--partitions",
-              "3");
-      assertEquals(0, created.exitCode(), created::err);
+      KafkaTestSetupClient.createTopic(servers.bootstrap(), new NewTopic(TOPIC, 3, (short) 1));
     }
     int killAfter = 5_000 + 1_371 * round;
     List<String> acknowledged =
@@ -142,16 +122,16 @@ class BrokerCrashDurabilityTest {
   }
 
   /**
-   * Restarts the broker and returns the records that were written in the given test round, each as
-   * {@code partition offset value}.
+   * Restarts the broker and returns the records whose values have the prefix, each as {@code
+   * partition offset value}.
    */
-  private static Set<String> stored(ApacheCliToolRunner client, Path directory, int round) {
+  private static Set<String> stored(ApacheCliToolRunner client, Path directory, String prefix) {
     try (SingleBrokerClusterProcesses servers =
         SingleBrokerClusterProcesses.castellan(directory, List.of())) {
       CliToolResult run =
           client.run(
               PrefixFilteredRecordPrinter.class.getName(),
-              List.of(servers.bootstrap(), TOPIC, valuePrefix(round)),
+              List.of(servers.bootstrap(), TOPIC, prefix),
               List.of(),
               false);
       assertEquals(0, run.exitCode(), run::err);
