@@ -7,6 +7,9 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;
+import io.netty.util.concurrent.DefaultEventExecutor;
+import io.netty.util.concurrent.DefaultPromise;
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.io.IOException;
@@ -24,6 +27,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +69,7 @@ public final class Dialer {
    */
   public Future<Channel> connect(Bootstrap bootstrap, SocketAddress address) {
     EventLoop loop = bootstrap.config().group().next();
-    Attempts attempts = new Attempts(bootstrap.clone(loop).disableResolver(), loop.newPromise());
+    Attempts attempts = new Attempts(bootstrap.clone(loop).disableResolver(), newPromise(loop));
     if (address instanceof InetSocketAddress named && named.isUnresolved()) {
       InetAddress literal = NetUtil.createInetAddressFromIpAddressString(named.getHostString());
       if (literal == null) {
@@ -77,6 +81,19 @@ public final class Dialer {
       attempts.connect(address);
     }
     return attempts.result;
+  }
+
+  /**
+   * A lookup can outlast the event loop. The promise then still wakes the threads that wait for it,
+   * and drops its listeners, for which Netty would log an error.
+   */
+  private static Promise<Channel> newPromise(EventLoop loop) {
+    return new DefaultPromise<>(loop) {
+      @Override
+      protected EventExecutor executor() {
+        return loop.isShutdown() ? new DefaultEventExecutor((Executor) dropped -> {}) : loop;
+      }
+    };
   }
 
   /** Returns whether the next connection would start with another address. */

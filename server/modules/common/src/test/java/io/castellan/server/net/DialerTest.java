@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.FreePorts;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -17,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -45,6 +47,26 @@ class DialerTest {
       assertFalse(named.isDone());
       dnsMayRespond.complete(null);
       assertInstanceOf(UnknownHostException.class, named.await().cause());
+    }
+  }
+
+  @Test
+  void lookupThatOutlastsTheEventLoopFailsQuietly() throws Exception {
+    CompletableFuture<Void> dnsMayRespond = new CompletableFuture<>();
+    Dialer dialer =
+        new Dialer(
+            host -> {
+              dnsMayRespond.join();
+              throw new UnknownHostException(host);
+            });
+    Future<Channel> connection = connect(dialer, "servers.test", 0);
+    transport.close();
+    transport.eventLoops().terminationFuture().await();
+    dnsMayRespond.complete(null);
+    assertInstanceOf(UnknownHostException.class, connection.await().cause());
+    try (LoggerCapture log = new LoggerCapture("io.netty.util.concurrent.DefaultPromise")) {
+      Dialer.close(connection);
+      assertEquals(List.of(), log.lines());
     }
   }
 
