@@ -50,6 +50,7 @@ public final class MemoryCluster implements AutoCloseable {
       Executors.newCachedThreadPool(new DefaultThreadFactory("test-reader", true));
 
   private final Path root;
+  private final Consumer<Channel> onLink;
   private final NettyTransport transport = NettyTransport.open("test-peers", 1);
   private final Map<String, Integer> partitionCounts = new ConcurrentHashMap<>();
   private final Map<String, MemoryLog> logs = new ConcurrentHashMap<>();
@@ -72,7 +73,13 @@ public final class MemoryCluster implements AutoCloseable {
       };
 
   public MemoryCluster(Path root) {
+    this(root, link -> {});
+  }
+
+  /** Lets a test add handlers to both ends of each link between two nodes. */
+  MemoryCluster(Path root, Consumer<Channel> onLink) {
     this.root = root;
+    this.onLink = onLink;
   }
 
   /** Returns a node's view of the logs, which makes it a live broker. */
@@ -388,7 +395,7 @@ public final class MemoryCluster implements AutoCloseable {
                     new Bootstrap()
                         .group(transport.eventLoops())
                         .channel(transport.clientChannel())
-                        .handler(handler(channel -> {}))
+                        .handler(handler(onLink))
                         .connect(target.localAddress());
                 connect.addListener(
                     done -> {
@@ -409,7 +416,7 @@ public final class MemoryCluster implements AutoCloseable {
           new ServerBootstrap()
               .group(transport.eventLoops())
               .channel(transport.serverChannel())
-              .childHandler(handler(initializer))
+              .childHandler(handler(onLink.andThen(initializer)))
               .bind(InetAddress.getLoopbackAddress(), 0)
               .syncUninterruptibly()
               .channel();

@@ -1,5 +1,7 @@
 package io.castellan.server.schemas.registry.store;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
@@ -60,7 +62,11 @@ final class FakeLeader implements KafkaSender {
                     yield CompletableFuture.completedFuture(true);
                   }
                   case "directories" -> directories;
-                  case "client" -> this;
+                  case "client" -> {
+                    // A leader of release 0.3 appends conditionally only for this client id.
+                    assertEquals("castellan-schema-registry", arguments[1]);
+                    yield this;
+                  }
                   case "partitions" ->
                       arguments[0].equals("_schemas")
                           ? List.of(new LogCluster.Placement(1, epoch, List.of(1), List.of(1)))
