@@ -114,7 +114,7 @@ public final class AmqpNode implements AutoCloseable {
     return this;
   }
 
-  static AmqpNode running(Product product, int amqpPort, int httpPort) {
+  public static AmqpNode running(Product product, int amqpPort, int httpPort) {
     return new AmqpNode(product, Map.of("amqp", amqpPort, "http", httpPort));
   }
 

@@ -2,17 +2,15 @@ package io.castellan.compat.amqp;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import com.rabbitmq.client.Channel;
-import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.GetResponse;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.RealTimers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,30 +23,25 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Takes AMQP nodes from release 0.3 to this version, and back. */
+/** Takes AMQP nodes from a release to this version, and back. */
 @ExtendWith(ProcessLeakCheck.class)
+@ParameterizedClass
+@EnumSource(from = "THIRD")
 class AmqpUpgradeTest {
-  private static final String LARGE = "x".repeat(600_000);
-  private static final String DEFINITIONS =
-      """
-      {"vhosts": [{"name": "v"}],
-       "users": [{"name": "u", "password": "p", "tags": ["management"]}],
-       "permissions": [{"user": "u", "vhost": "v", "configure": "", "write": "a", "read": "b"}],
-       "topic_permissions": [
-         {"user": "u", "vhost": "v", "exchange": "amq.topic", "write": "a", "read": "b"}],
-       "global_parameters": [{"name": "g", "value": [1]}],
-       "parameters": [
-         {"vhost": "v", "component": "vhost-limits", "name": "limits", "value": {"max-queues": 9}}],
-       "policies": [{"vhost": "v", "name": "p", "pattern": "q", "definition": {"max-length": 5}}]}
-      """;
-
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path root;
 
   private final List<Site> sites = new ArrayList<>();
+  private final ReleasedCastellanBuild release;
+
+  AmqpUpgradeTest(ReleasedCastellanBuild release) {
+    this.release = release;
+  }
 
   /** A node's ports and files, which either version can run. */
   private final class Site {
@@ -124,11 +117,10 @@ class AmqpUpgradeTest {
               home.resolve("data").toString());
       process =
           ReleasedCastellanBuild.launch(
-              released
-                  ? List.of(ReleasedCastellanBuild.THIRD.classes())
-                  : ReleasedCastellanBuild.currentClasses(),
+              released ? release.classPath() : ReleasedCastellanBuild.currentClasses(),
               home,
               environment,
+              () -> true,
               arguments);
     }
 
@@ -156,19 +148,20 @@ class AmqpUpgradeTest {
     Site site = sites.get(0);
     int round = 0;
     for (boolean released : List.of(false, true, false)) {
-      write(site.node, "round" + ++round);
-      String definitions = definitions(site.node);
+      AmqpContents.write(site.node, "round" + ++round);
+      String definitions = AmqpContents.definitions(site.node);
       site.process().kill();
       site.launch(released);
       site.await("overview");
-      assertEquals(definitions, definitions(site.node));
-      read(site.node, "round" + round);
+      assertEquals(definitions, AmqpContents.definitions(site.node));
+      AmqpContents.read(site.node, "round" + round);
     }
     site.process().stop();
   }
 
   @ParameterizedTest(name = "besideKafka={0}")
   @ValueSource(booleans = {false, true})
+  @RealTimers
   void clusterIsUpgradedAndRolledBackUnderLoad(boolean besideKafka) throws Exception {
     CompatibilityMatrix.sample(!besideKafka);
     startRelease(3, besideKafka);
@@ -178,7 +171,7 @@ class AmqpUpgradeTest {
         for (Site site : sites) {
           String prefix = (released ? "rollback" : "upgrade") + site.id;
           for (Site writer : sites) {
-            write(writer.node, prefix + "-" + writer.id);
+            AmqpContents.write(writer.node, prefix + "-" + writer.id);
           }
           sites.forEach(each -> each.await("health/checks/node-is-quorum-critical"));
           site.process().stop();
@@ -186,7 +179,7 @@ class AmqpUpgradeTest {
           site.launch(released);
           site.await("overview");
           for (Site reader : sites) {
-            read(reader.node, prefix + "-" + (reader.id + 1) % sites.size());
+            AmqpContents.read(reader.node, prefix + "-" + (reader.id + 1) % sites.size());
             List.of("nodes", "queues", "connections").forEach(reader::await);
           }
           load.awaitProgress(load.mark());
@@ -197,6 +190,7 @@ class AmqpUpgradeTest {
   }
 
   private void startRelease(int nodes, boolean besideKafka) throws IOException {
+    CompatibilityMatrix.sample(release == ReleasedCastellanBuild.LAST);
     while (sites.size() < nodes) {
       sites.add(new Site());
     }
@@ -205,54 +199,6 @@ class AmqpUpgradeTest {
       site.launch(true);
     }
     sites.forEach(site -> site.await("overview"));
-    assertEquals(2, sites.get(0).node.http("POST", "definitions", DEFINITIONS).status() / 100);
-  }
-
-  /** Leaves a stream, and queues with a message in each state. */
-  private static void write(AmqpNode node, String prefix) throws Exception {
-    try (Connection connection = node.factory().newConnection()) {
-      Channel channel = connection.createChannel();
-      channel.exchangeDeclare(prefix, "direct", true);
-      channel.queueDeclare(prefix, true, false, false, Map.of("x-queue-type", "stream"));
-      Messages.publish(channel, prefix, "streamed");
-      for (QueueType type : QueueType.values()) {
-        String queue = type.declare(channel, prefix + type);
-        Messages.publish(channel, queue, "deleted");
-        channel.queueDelete(queue);
-        type.declare(channel, queue, Map.of("x-dead-letter-exchange", prefix));
-        channel.queueBind(type.declare(channel, queue + "-dead"), prefix, queue);
-        Messages.publish(channel, queue, "acked", "rejected", "unacked");
-        channel.basicAck(Messages.take(channel, queue).getEnvelope().getDeliveryTag(), false);
-        channel.basicReject(Messages.take(channel, queue).getEnvelope().getDeliveryTag(), false);
-        Messages.awaitReady(channel, queue + "-dead", 1);
-        Messages.take(channel, queue);
-        Messages.publish(channel, queue, LARGE);
-      }
-    }
-  }
-
-  private static void read(AmqpNode node, String prefix) throws Exception {
-    try (Connection connection = node.factory().newConnection()) {
-      Channel channel = connection.createChannel();
-      for (QueueType type : QueueType.values()) {
-        Messages.awaitReady(channel, prefix + type, 2);
-        GetResponse first = channel.basicGet(prefix + type, true);
-        assertEquals("unacked", Messages.text(first.getBody()));
-        assertTrue(first.getEnvelope().isRedeliver());
-        assertTrue(List.of(LARGE).equals(Messages.drain(channel, prefix + type)));
-        assertEquals(List.of("rejected"), Messages.drain(channel, prefix + type + "-dead"));
-      }
-      channel.basicQos(1);
-      assertEquals(
-          List.of("streamed"),
-          Inbox.consume(channel, prefix, false, Map.of("x-stream-offset", "first")).next(1));
-    }
-  }
-
-  /** Exports the definitions, without the version of the server that exports them. */
-  private static String definitions(AmqpNode node) throws Exception {
-    AmqpNode.Response response = node.http("GET", "definitions", "");
-    assertEquals(200, response.status());
-    return String.valueOf(response.body()).replaceFirst("\"product_version\":\"[^\"]*\"", "");
+    AmqpContents.importDefinitions(sites.get(0).node);
   }
 }

@@ -269,7 +269,7 @@ public final class CastellanProcessLauncher {
         .withLogErrorCheck(ServerLogErrorScanner.of());
   }
 
-  private static List<String> flags(List<String> jvmOptions) {
+  static List<String> flags(List<String> jvmOptions) {
     List<String> flags = new ArrayList<>(jvmOptions);
     if (jvmOptions.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
       // Make Netty's leak detector track every buffer, without a stack trace for each access.

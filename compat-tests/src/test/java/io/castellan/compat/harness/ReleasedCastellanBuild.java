@@ -3,17 +3,18 @@ package io.castellan.compat.harness;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.testing.Await;
-import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,33 +24,70 @@ import java.util.stream.Stream;
 import org.apiguardian.api.API;
 import org.junit.jupiter.api.extension.Extension;
 import org.junit.platform.commons.support.AnnotationSupport;
+import org.yaml.snakeyaml.Yaml;
 
 /**
  * A released version of Castellan, compiled from this repository's Git history into {@code target/}
- * on first use. It runs on the current versions of the third-party libraries.
+ * on first use. It runs on the current versions of the third-party libraries. The console's
+ * templates are not compiled, so it serves no pages.
  *
  * <p>A source archive or a shallow clone lacks the Git history. Tests that need a released version
  * then fail in CI and are skipped elsewhere.
  */
-public record ReleasedCastellanBuild(String commit) {
+public enum ReleasedCastellanBuild {
   /** Release 0.1, which writes on-disk format version 1. */
-  public static final ReleasedCastellanBuild FIRST =
-      new ReleasedCastellanBuild("0ef48f01904b1c17661393866d0f538ee2dda5a3");
+  FIRST("0.1", "0ef48f01904b1c17661393866d0f538ee2dda5a3"),
 
-  /**
-   * Release 0.2, which added KRaft-style directories, the web console and the test kit. The
-   * console's templates are not compiled, so this build serves no pages.
-   */
-  public static final ReleasedCastellanBuild SECOND =
-      new ReleasedCastellanBuild("dd8ffc71453ed668a3b21cae618e8413f120db9f");
+  /** Release 0.2, which added KRaft-style directories, the web console and the test kit. */
+  SECOND("0.2", "dd8ffc71453ed668a3b21cae618e8413f120db9f"),
 
   /** Release 0.3, which added KRaft, AMQP, tiered storage and the schema registry. */
-  public static final ReleasedCastellanBuild THIRD =
-      new ReleasedCastellanBuild("7cb5ef84522608f02c9ead75ef888fda41bdf1b0");
+  THIRD("0.3", "7cb5ef84522608f02c9ead75ef888fda41bdf1b0"),
+
+  /** Release 0.4, which added AMQP's tagged fields, the guards' files, backups and the balancer. */
+  FOURTH("0.4", "623e89341c28af42711ae51664c395e58223b39d");
+
+  /** The only release that CI compiles. */
+  public static final ReleasedCastellanBuild LAST = values()[values().length - 1];
 
   /** The sources that need Maven Resolver, ASM or Testcontainers, which this module lacks. */
   private static final Pattern NOT_COMPILED =
       Pattern.compile(".*/(server/clienttools/.*|testkit/build/.*|CastellanContainer\\.java)");
+
+  /** Releases up to 0.4 log this if a host name lookup outlasts their shutdown. */
+  private static final String LATE_LOOKUP_ERROR = "Failed to submit a listener notification task";
+
+  private final String version;
+  private final String commit;
+
+  ReleasedCastellanBuild(String version, String commit) {
+    this.version = version;
+    this.commit = commit;
+  }
+
+  public String commit() {
+    return commit;
+  }
+
+  public boolean isAtLeast(ReleasedCastellanBuild other) {
+    return compareTo(other) >= 0;
+  }
+
+  /** Returns the path of one of the release's committed fixtures. */
+  public Path fixture(String name) {
+    return CastellanProcessLauncher.home()
+        .resolve("compat-tests/src/test/releases/" + version + "/" + name);
+  }
+
+  @Override
+  public String toString() {
+    return version;
+  }
+
+  /** Returns the counterpart of {@link #currentClasses}. */
+  public List<Path> classPath() {
+    return List.of(classes());
+  }
 
   /**
    * Returns the directory with the release's classes and resources, compiling them on first use.
@@ -79,63 +117,76 @@ public record ReleasedCastellanBuild(String commit) {
     }
   }
 
-  /**
-   * Starts this released version in {@code directory}, with the same config files and data
-   * directories that {@link SingleBrokerClusterProcesses#castellan} uses for the version under
-   * test.
-   */
-  public SingleBrokerClusterProcesses start(Path directory, List<String> brokerLines) {
-    int zooKeeperPort = FreePorts.free();
-    int kafkaPort = FreePorts.free();
-    ServerProcess process =
-        start(
-            directory,
-            ReadinessProbe.zooKeeper(zooKeeperPort).and(ReadinessProbe.kafka(kafkaPort)),
-            CastellanProcessLauncher.writeConfigs(
-                directory, zooKeeperPort, kafkaPort, brokerLines));
-    return new SingleBrokerClusterProcesses(
-        process, process, zooKeeperPort, kafkaPort, process.startTime());
-  }
-
   /** Starts this released version with the given options of {@code castellan run}. */
   public ServerProcess start(Path directory, ReadinessProbe ready, List<String> options) {
-    return start(classes() + File.pathSeparator + join(libraries()), directory, ready, options);
+    return start(classPath(), directory, ready, options);
   }
 
-  /** Runs a command of {@code castellan} on some version's classes, and does not wait for it. */
+  /** Starts {@code castellan run} or {@code rabbitmq-server} on some version's classes. */
   public static ServerProcess launch(
-      List<Path> classes, Path directory, Map<String, String> environment, List<String> arguments) {
-    List<String> command =
-        JavaCommandBuilder.command(
-            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
-            join(classes) + File.pathSeparator + join(libraries()),
-            CastellanProcessLauncher.MAIN_CLASS,
-            arguments);
+      List<Path> classes,
+      Path directory,
+      Map<String, String> environment,
+      ReadinessProbe ready,
+      List<String> arguments) {
+    List<String> command = command(classes, CastellanProcessLauncher.MAIN_CLASS, arguments);
     return ServerProcess.start(
-            "castellan", command, directory, environment, () -> true, Await.scaledTimeout(60))
-        .withLogErrorCheck(ServerLogErrorScanner.of());
+            "castellan", command, directory, environment, ready, Duration.ofSeconds(60))
+        .withLogErrorCheck(
+            classes.equals(currentClasses())
+                ? ServerLogErrorScanner.of()
+                : ServerLogErrorScanner.of(LATE_LOOKUP_ERROR));
+  }
+
+  /** Starts one of this release's tools, such as {@code backup}, and does not wait for it. */
+  public ServerProcess startTool(Path directory, String... arguments) {
+    List<String> command =
+        command(classPath(), "io.castellan.server.main.KafkaTools", List.of(arguments));
+    return ServerProcess.start(
+        arguments[0], command, directory, Map.of(), () -> true, Duration.ofSeconds(60));
+  }
+
+  private static List<String> command(List<Path> classes, String main, List<String> arguments) {
+    // In the usual order, the current version shares the other tests' class archives.
+    String classPath =
+        classes.equals(currentClasses())
+            ? CastellanProcessLauncher.classPath()
+            : join(classes) + File.pathSeparator + join(libraries());
+    return JavaCommandBuilder.command(
+        CastellanProcessLauncher.flags(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS),
+        classPath,
+        main,
+        arguments);
+  }
+
+  /** Returns a class loader for some version's classes, apart from those of the test. */
+  public static URLClassLoader loader(List<Path> classes) throws IOException {
+    List<URL> urls = new ArrayList<>();
+    for (Path entry : Stream.concat(classes.stream(), compileLibraries().stream()).toList()) {
+      urls.add(entry.toUri().toURL());
+    }
+    return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
   }
 
   /** Starts the version under test in the same way. */
   public static ServerProcess startCurrent(
       Path directory, ReadinessProbe ready, List<String> options) {
-    return start(CastellanProcessLauncher.classPath(), directory, ready, options);
+    return start(currentClasses(), directory, ready, options);
   }
 
   private static ServerProcess start(
-      String classPath, Path directory, ReadinessProbe ready, List<String> options) {
+      List<Path> classes, Path directory, ReadinessProbe ready, List<String> options) {
     List<String> arguments = Stream.concat(Stream.of("run"), options.stream()).toList();
-    return CastellanProcessLauncher.start(
-        classPath, directory, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, arguments);
+    return launch(classes, directory, Map.of(), ready, arguments);
   }
 
   /** Returns the third-party jars that the server and the test kit are compiled against. */
-  public static List<Path> compileLibraries() {
-    Stream<Path> junit =
-        Stream.of(Extension.class, AnnotationSupport.class, API.class)
+  private static List<Path> compileLibraries() {
+    Stream<Path> testScoped =
+        Stream.of(Extension.class, AnnotationSupport.class, API.class, Yaml.class)
             .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
             .map(jar -> Path.of(URI.create(jar.toString())));
-    return Stream.concat(libraries().stream(), junit).toList();
+    return Stream.concat(libraries().stream(), testScoped).toList();
   }
 
   /**
@@ -152,7 +203,7 @@ public record ReleasedCastellanBuild(String commit) {
   }
 
   /** Returns the server's third-party jars. */
-  public static List<Path> libraries() {
+  private static List<Path> libraries() {
     return serverClassPath().filter(entry -> !isBuiltHere(entry)).toList();
   }
 
@@ -179,6 +230,7 @@ public record ReleasedCastellanBuild(String commit) {
     List<String> export = new ArrayList<>(List.of("git", "archive", "-o", archive.toString()));
     export.add(commit);
     export.addAll(List.of(":(glob)**/src/main/**", ":(exclude)compat-tests", ":(exclude)desugar"));
+    export.add(":(exclude)server/modules/testing");
     boolean exported = run(CastellanProcessLauncher.home(), log, export) == 0;
     assumeTrue(exported || System.getenv("CI") != null, "commit " + commit + " is not available");
     if (!exported) {
@@ -217,8 +269,9 @@ public record ReleasedCastellanBuild(String commit) {
         work,
         work.resolve("log"),
         "javac",
-        "-J-XX:TieredStopAtLevel=1",
-        "-J-XX:+UseSerialGC",
+        // The trees of all sources stay live, so a heap that has to grow is collected in vain.
+        "-J-Xms1g",
+        "-XDstringConcat=inline",
         "--release=17",
         "-parameters",
         "-proc:none",
@@ -234,6 +287,8 @@ public record ReleasedCastellanBuild(String commit) {
   private static void runJdkTool(Path directory, Path log, String tool, String... arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", tool).toString());
+    command.add("-J-XX:+UseSerialGC");
+    JavaCommandBuilder.QUICK_START.forEach(option -> command.add("-J" + option));
     command.addAll(List.of(arguments));
     assertEquals(0, run(directory, log, command), () -> ServerLogFileTailReader.of(log, 40));
   }

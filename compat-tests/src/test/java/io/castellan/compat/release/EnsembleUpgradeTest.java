@@ -7,32 +7,42 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that a castellan-1 cluster of release 0.2 keeps working as it is. */
+/** Tests that a castellan-1 cluster of a release keeps working as it is. */
 @ExtendWith(ProcessLeakCheck.class)
 class EnsembleUpgradeTest {
   private static final NodeProcesses.Launcher CURRENT =
       NodeProcesses.launcher(KraftServer.CASTELLAN);
 
-  @Test
-  void clusterIsUpgradedNodeByNodeAndEmptyNodesJoin(@TempDir Path directory) throws Exception {
+  @ParameterizedTest
+  @EnumSource(from = "SECOND")
+  void clusterIsUpgradedNodeByNodeAndEmptyNodesJoin(
+      ReleasedCastellanBuild release, @TempDir Path directory) throws Exception {
+    CompatibilityMatrix.sample(release == ReleasedCastellanBuild.LAST);
     try (NodeProcesses nodes = new NodeProcesses(directory);
-        ClusterContents contents = new ClusterContents(nodes.bootstrap());
-        Admin admin = contents.admin()) {
+        Admin admin = Admin.create(Map.of("bootstrap.servers", nodes.bootstrap()))) {
+      ClusterContents contents = new ClusterContents(nodes.bootstrap());
       for (int id = 1; id <= 4; id++) {
         nodes.configureWithRoles(id);
       }
-      nodes.start(NodeProcesses.SECOND_RELEASE, THREE);
+      for (int id : THREE) {
+        NodeProcesses.formatEnsemble(release, nodes.logs(id), id);
+      }
+      nodes.start(NodeProcesses.launcher(release), THREE);
       contents.write("before");
       List<String> before = contents.read();
 

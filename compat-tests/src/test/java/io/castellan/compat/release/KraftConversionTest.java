@@ -10,6 +10,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -59,8 +60,8 @@ class KraftConversionTest {
             Files.createDirectory(directory.resolve("zookeeper")),
             zooKeeperPort);
     try (zooKeeper;
-        NodeProcesses nodes = new NodeProcesses(directory);
-        ClusterContents contents = new ClusterContents(nodes.bootstrap())) {
+        NodeProcesses nodes = new NodeProcesses(directory)) {
+      ClusterContents contents = new ClusterContents(nodes.bootstrap());
       for (int id : THREE) {
         nodes.configure(
             id,
@@ -93,19 +94,19 @@ class KraftConversionTest {
       assertIterableEquals(after, contents.read());
       assertPasswordIsSet(contents);
       contents.write("back");
-      assertEquals(900, contents.read().stream().filter(line -> line.contains(" epoch ")).count());
+      assertEquals(1800, contents.read().stream().filter(line -> line.contains(" epoch ")).count());
     }
   }
 
   @ParameterizedTest
   @EnumSource(names = {"APACHE_4_4", "CASTELLAN"})
   void embeddedEnsembleOfSecondReleaseGoesToKraft(KraftServer server) throws Exception {
-    try (NodeProcesses nodes = new NodeProcesses(directory);
-        ClusterContents contents = new ClusterContents(nodes.bootstrap())) {
+    try (NodeProcesses nodes = new NodeProcesses(directory)) {
+      ClusterContents contents = new ClusterContents(nodes.bootstrap());
       for (int id : THREE) {
         nodes.configureWithRoles(id);
       }
-      nodes.start(NodeProcesses.SECOND_RELEASE, THREE);
+      nodes.start(NodeProcesses.launcher(ReleasedCastellanBuild.SECOND), THREE);
       try (Admin admin = contents.admin()) {
         admin
             .updateFeatures(
@@ -118,7 +119,7 @@ class KraftConversionTest {
       }
       contents.write("before");
       long consumed = consumeWithNewProtocol(nodes);
-      assertEquals(300, consumed);
+      assertEquals(600, consumed);
       List<String> before = new ArrayList<>();
       Await.until(
           "release 0.2 to describe the new topic's config",
@@ -138,7 +139,7 @@ class KraftConversionTest {
       assertEquals(topicId, contents.topicId());
       assertEquals(List.of(), nodes.discardedLogs());
       contents.write("after");
-      assertEquals(300, consumeWithNewProtocol(nodes));
+      assertEquals(600, consumeWithNewProtocol(nodes));
       try (Admin admin = contents.admin()) {
         FeatureMetadata features = admin.describeFeatures().featureMetadata().get();
         assertEquals(

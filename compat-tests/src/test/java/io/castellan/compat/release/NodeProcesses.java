@@ -3,6 +3,7 @@ package io.castellan.compat.release;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
@@ -35,13 +36,6 @@ final class NodeProcesses implements AutoCloseable {
     ServerProcess start(Path properties, ReadinessProbe ready);
   }
 
-  static final Launcher SECOND_RELEASE =
-      (properties, ready) ->
-          ReleasedCastellanBuild.SECOND.start(
-              properties.resolveSibling(""),
-              ready,
-              List.of("--server-properties", properties.toString()));
-
   private final Path directory;
   private final Map<Integer, Integer> ports = new TreeMap<>();
   private final Map<Integer, Integer> controllerPorts = new TreeMap<>();
@@ -54,6 +48,23 @@ final class NodeProcesses implements AutoCloseable {
   static Launcher launcher(KraftServer server) {
     return (properties, ready) ->
         server.start(properties, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+  }
+
+  static Launcher launcher(ReleasedCastellanBuild release) {
+    return (properties, ready) ->
+        release.start(
+            properties.resolveSibling(""),
+            ready,
+            List.of("--server-properties", properties.toString()));
+  }
+
+  /** Makes a release start a castellan-1 cluster, which only 0.2 does in an empty directory. */
+  static void formatEnsemble(ReleasedCastellanBuild release, Path logs, int id) throws IOException {
+    if (release != ReleasedCastellanBuild.SECOND) {
+      Files.write(
+          Files.createDirectories(logs).resolve("meta.properties"),
+          List.of("version=castellan-1", "node.id=" + id, "cluster.id=ensemble"));
+    }
   }
 
   /** Writes a broker's config, with an authorizer that lets the tests do everything. */

@@ -9,8 +9,6 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.lang.reflect.WildcardType;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,16 +36,10 @@ final class PublicApiScanner {
   private PublicApiScanner() {}
 
   /** Returns the binary names of the public API's types among the class files in a directory. */
-  static Set<String> of(Path classes, List<Path> libraries)
+  static Set<String> of(Path classes, ClassLoader loader)
       throws IOException, ClassNotFoundException {
-    List<URL> urls = new ArrayList<>(List.of(classes.toUri().toURL()));
-    for (Path library : libraries) {
-      urls.add(library.toUri().toURL());
-    }
     PublicApiScanner api = new PublicApiScanner();
-    try (URLClassLoader loader =
-            new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
-        Stream<Path> files = Files.walk(classes)) {
+    try (Stream<Path> files = Files.walk(classes)) {
       for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
         String name = classes.relativize(file).toString().replace(".class", "").replace('/', '.');
         if (ENTRY_POINTS.matcher(name).matches() && !name.contains("$")) {
@@ -105,7 +97,7 @@ final class PublicApiScanner {
     }
   }
 
-  private static boolean isVisible(int modifiers) {
+  static boolean isVisible(int modifiers) {
     return Modifier.isPublic(modifiers) || Modifier.isProtected(modifiers);
   }
 }

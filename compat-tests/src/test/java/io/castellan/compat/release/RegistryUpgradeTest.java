@@ -8,6 +8,7 @@ import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.URI;
@@ -22,11 +23,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs the schema registries of release 0.3 and of this version in one cluster. */
+/** Runs the schema registries of a release and of this version in one cluster. */
 @ExtendWith(ProcessLeakCheck.class)
 class RegistryUpgradeTest {
   private static final int WRITES = 10;
@@ -40,16 +42,19 @@ class RegistryUpgradeTest {
 
   @TempDir Path directory;
 
-  @Test
+  @ParameterizedTest
+  @EnumSource(from = "THIRD")
   @SuppressWarnings("try")
-  void bothVersionsWriteAtOnceWhicheverLeadsTheTopic() throws IOException {
+  void bothVersionsWriteAtOnceWhicheverLeadsTheTopic(ReleasedCastellanBuild release)
+      throws IOException {
+    CompatibilityMatrix.sample(release == ReleasedCastellanBuild.LAST);
     int round = 0;
     for (boolean releaseLeads : List.of(true, false, true)) {
       String prefix = "r" + round++;
-      try (ServerProcess leader = start(0, releaseLeads)) {
+      try (ServerProcess leader = start(0, release, releaseLeads)) {
         // The first write creates the topic with this node as its only replica.
         register(0, prefix).join();
-        try (ServerProcess other = start(1, !releaseLeads)) {
+        try (ServerProcess other = start(1, release, !releaseLeads)) {
           IntStream.range(0, WRITES)
               .mapToObj(i -> register(i % 2, prefix + "_" + i))
               .toList()
@@ -64,7 +69,8 @@ class RegistryUpgradeTest {
     }
   }
 
-  private ServerProcess start(int node, boolean released) throws IOException {
+  private ServerProcess start(int node, ReleasedCastellanBuild release, boolean released)
+      throws IOException {
     Path home = Files.createDirectories(directory.resolve("node" + node));
     int port = FreePorts.free();
     Path properties =
@@ -84,7 +90,7 @@ class RegistryUpgradeTest {
     ReadinessProbe ready = ReadinessProbe.kafka(port);
     ServerProcess process =
         released
-            ? ReleasedCastellanBuild.THIRD.start(home, ready, options)
+            ? release.start(home, ready, options)
             : ReleasedCastellanBuild.startCurrent(home, ready, options);
     Await.until(
         "the registry of " + home,
@@ -95,7 +101,7 @@ class RegistryUpgradeTest {
 
   private CompletableFuture<Void> register(int node, String name) {
     String schema = "{'type':'fixed','name':'%s','size':1}".formatted(name).replace("'", "\\\"");
-    // With metadata, the two versions compute different GUIDs.
+    // With metadata, release 0.3 computes other GUIDs.
     String metadata = "\"metadata\":{\"properties\":{\"owner\":\"ops\"}}";
     var body =
         HttpRequest.BodyPublishers.ofString("{\"schema\":\"" + schema + "\"," + metadata + "}");

@@ -6,20 +6,25 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Takes a tiered topic from release 0.3 to this version, and back. */
+/** Takes a tiered topic from a release to this version, and back. */
 @ExtendWith(ProcessLeakCheck.class)
 class TieredUpgradeTest {
-  @Test
-  void eachVersionReadsWhatTheOtherUploaded(@TempDir Path directory) throws IOException {
+  @ParameterizedTest
+  @EnumSource(from = "THIRD")
+  void eachVersionReadsWhatTheOtherUploaded(ReleasedCastellanBuild release, @TempDir Path directory)
+      throws IOException {
+    CompatibilityMatrix.sample(release == ReleasedCastellanBuild.LAST);
     int port = FreePorts.free();
     String controller = "127.0.0.1:" + FreePorts.free();
     List<String> node =
@@ -41,18 +46,18 @@ class TieredUpgradeTest {
 
     try (Clients clients = new Clients("127.0.0.1:" + port)) {
       TieredTopic topic;
-      try (ServerProcess release = ReleasedCastellanBuild.THIRD.start(directory, ready, options)) {
+      try (ServerProcess released = release.start(directory, ready, options)) {
         topic = new TieredTopic(clients, "events", List.of(1));
         uploadMore(topic);
-        release.stop();
+        released.stop();
       }
       try (ServerProcess current = ReleasedCastellanBuild.startCurrent(directory, ready, options)) {
         uploadMore(topic);
         current.stop();
       }
-      try (ServerProcess release = ReleasedCastellanBuild.THIRD.start(directory, ready, options)) {
+      try (ServerProcess released = release.start(directory, ready, options)) {
         uploadMore(topic);
-        release.stop();
+        released.stop();
       }
     }
   }

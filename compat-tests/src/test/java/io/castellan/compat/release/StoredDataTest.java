@@ -1,0 +1,473 @@
+package io.castellan.compat.release;
+
+import static io.castellan.compat.harness.ReleasedCastellanBuild.currentClasses;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.castellan.compat.amqp.AmqpContents;
+import io.castellan.compat.amqp.AmqpNode;
+import io.castellan.compat.client.TopicTestDataWriter;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.ReleasedCastellanBuild;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.release.SingleNode.Layout;
+import io.castellan.compat.tier.TierConfig;
+import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
+import io.castellan.testing.FreePorts;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Opens each release's {@link DataFixtures} with this version. */
+@ExtendWith(ProcessLeakCheck.class)
+class StoredDataTest {
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private static final String STORED = "stored";
+  private static final Pattern REJECTED_FILE =
+      Pattern.compile("(?i)file=|/\\.?castellan[._]|corrupt|damaged|rebuil|unreadable");
+
+  private final int registryPort = FreePorts.free();
+
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path directory;
+
+  @ParameterizedTest(name = "{0} {1} killed={2}")
+  @MethodSource("io.castellan.compat.release.SingleNode#brokers")
+  void brokerServesEverythingAndGoesOn(
+      ReleasedCastellanBuild release, Layout layout, boolean killed) throws Exception {
+    String name = layout.name().toLowerCase(Locale.ROOT) + (killed ? "-killed" : "");
+    List<String> stored =
+        DataFixtures.unpack(
+            release,
+            name,
+            directory,
+            source -> {
+              try (SingleNode node = new SingleNode(source, layout)) {
+                if (killed) {
+                  // A broker on another host waits for this session to expire.
+                  node.configure("zookeeper.session.timeout.ms=3000");
+                }
+                node.create(release);
+                node.write(STORED);
+                List<String> contents = node.read();
+                node.stop(killed);
+                return contents;
+              }
+            });
+
+    try (SingleNode node = new SingleNode(directory, layout)) {
+      node.start(currentClasses());
+      assertIterableEquals(stored, node.read());
+      assertNoFileWasRejected(node);
+      node.write("added");
+      assertRecordsRemain(stored, node);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(from = "THIRD")
+  void killedKraftNodeServesItsQueuesSchemasAndTieredSegments(ReleasedCastellanBuild release)
+      throws Exception {
+    List<String> stored =
+        DataFixtures.unpack(
+            release,
+            "services-killed",
+            directory,
+            source -> {
+              try (SingleNode node = tieredNode(source)) {
+                node.create(release);
+                node.write(STORED);
+                writeAmqp(release, node.amqp);
+                writeSchemas();
+                tierRecords(node);
+                List<String> contents = readServices(node);
+                node.stop(true);
+                return contents;
+              }
+            });
+
+    try (SingleNode node = tieredNode(directory)) {
+      node.start(currentClasses());
+      assertIterableEquals(stored, readServices(node));
+      checkAmqp(release, node.amqp);
+      assertNoFileWasRejected(node);
+      assertEquals(5, register("added", "long"));
+      node.write("added");
+      tierRecords(node);
+      assertRecordsRemain(stored, node);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(from = "THIRD")
+  void killedRabbitMqServerServesItsQueues(ReleasedCastellanBuild release) throws Exception {
+    List<String> stored =
+        DataFixtures.unpack(
+            release,
+            "rabbitmq-killed",
+            directory,
+            source -> {
+              try (SingleNode node = new SingleNode(source, Layout.RABBITMQ)) {
+                node.create(release);
+                writeAmqp(release, node.amqp);
+                String definitions = AmqpContents.definitions(node.amqp);
+                node.stop(true);
+                return List.of(definitions);
+              }
+            });
+
+    try (SingleNode node = new SingleNode(directory, Layout.RABBITMQ)) {
+      node.start(currentClasses());
+      assertEquals(stored, List.of(AmqpContents.definitions(node.amqp)));
+      checkAmqp(release, node.amqp);
+      assertNoFileWasRejected(node);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(from = "SECOND")
+  void consoleReadsItsArchiveAndJournal(ReleasedCastellanBuild release) throws Exception {
+    long nowMs = Instant.parse("2025-01-10T12:00:00Z").toEpochMilli();
+    List<String> stored =
+        DataFixtures.unpack(
+            release,
+            "history",
+            directory,
+            source -> {
+              ConsoleHistory.write(release, source.resolve("data"), nowMs);
+              return List.of("PT72H 7.0", "PT2H 5.0");
+            });
+
+    try (ConsoleHistory history = new ConsoleHistory(currentClasses(), directory.resolve("data"))) {
+      assertEquals(stored, history.read(nowMs));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(from = "FOURTH")
+  void incrementalBackupIsRestored(ReleasedCastellanBuild release) throws Exception {
+    List<String> stored =
+        DataFixtures.unpack(
+            release,
+            "backup",
+            directory,
+            source -> {
+              Path location = Files.createDirectory(source.resolve("data"));
+              try (SingleNode node = nodeWithServices(source.resolve("node"), Layout.ZOOKEEPER)) {
+                node.create(release);
+                writeAmqp(release, node.amqp);
+                writeSchemas();
+                for (String name : List.of("first", "second")) {
+                  node.write(name);
+                  ServerProcess backup =
+                      release.startTool(source, copyCommand("backup", "--to=" + location, node));
+                  assertEquals(0, backup.awaitExit(), backup::output);
+                }
+                return Stream.concat(readServices(node).stream(), node.znodes().stream()).toList();
+              }
+            });
+
+    try (SingleNode node = nodeWithServices(directory.resolve("node"), Layout.ZOOKEEPER)) {
+      node.start(currentClasses());
+      CliToolResult restore =
+          CastellanProcessLauncher.tool(
+              copyCommand("restore", "--from=" + directory.resolve("data"), node));
+      assertEquals(0, restore.exitCode(), restore::toString);
+      assertIterableEquals(
+          stored, Stream.concat(readServices(node).stream(), node.znodes().stream()).toList());
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(from = "FOURTH")
+  @SuppressWarnings("try")
+  void interruptedDrainIsFinished(ReleasedCastellanBuild release) throws Exception {
+    List<String> stored =
+        DataFixtures.unpack(release, "drain", directory, source -> interruptDrain(release, source));
+
+    try (SingleNode node = new SingleNode(directory, Layout.ZOOKEEPER)) {
+      node.start(currentClasses());
+      try (ServerProcess second = otherBroker(2, currentClasses(), directory, node);
+          Admin admin = node.kafka.admin()) {
+        Await.eventually(() -> assertEquals(stored, dynamicConfigs(admin)));
+        EveryBroker.of(node.bootstrap).awaitTopic(STORED);
+        String server = "--bootstrap-server=" + node.bootstrap;
+        CliToolResult other = CastellanProcessLauncher.tool("rebalance", server, "--execute");
+        assertTrue(other.err().contains("drain 2 --execute"), other::toString);
+
+        CliToolResult drain = CastellanProcessLauncher.tool("drain", "2", server, "--execute");
+        assertEquals(0, drain.exitCode(), drain::toString);
+        String mark =
+            stored.stream().filter(line -> line.contains("drained_3")).findAny().orElseThrow();
+        List<String> marks = List.of(mark.replace("drained_3", "drained_2"), mark);
+        Await.eventually(() -> assertEquals(marks, dynamicConfigs(admin)));
+        assertEquals(Map.of(), admin.listPartitionReassignments().reassignments().get());
+        Await.strictly(
+            "the old replica's removal",
+            () -> !Files.exists(directory.resolve("data/logs2/" + STORED + "-0")));
+        assertEquals(ClusterContents.RECORDS_PER_TOPIC, offset(admin, STORED, OffsetSpec.latest()));
+      }
+    }
+  }
+
+  /** Drains broker 3, and kills the drain of broker 2 during a move. */
+  @SuppressWarnings("try")
+  private static List<String> interruptDrain(ReleasedCastellanBuild release, Path source)
+      throws Exception {
+    try (SingleNode node = new SingleNode(source, Layout.ZOOKEEPER)) {
+      // The throttle lets the first fetch through.
+      node.configure("replica.fetch.max.bytes=1");
+      node.create(release);
+      try (Admin admin = node.kafka.admin()) {
+        // This puts the offsets topic on the first broker.
+        admin.listConsumerGroupOffsets("readers").all().get();
+        try (ServerProcess third = otherBroker(3, release.classPath(), source, node)) {
+          EveryBroker.of(node.bootstrap).awaitBrokers(2);
+          ServerProcess drain =
+              release.startTool(
+                  source, "drain", "3", "--bootstrap-server=" + node.bootstrap, "--execute");
+          assertEquals(0, drain.awaitExit(), drain::output);
+        }
+        try (ServerProcess second = otherBroker(2, release.classPath(), source, node)) {
+          admin.createTopics(List.of(new NewTopic(STORED, Map.of(0, List.of(2))))).all().get();
+          TopicTestDataWriter.main(
+              new String[] {node.bootstrap, "" + ClusterContents.RECORDS_PER_TOPIC, STORED});
+          try (ServerProcess drain =
+              release.startTool(
+                  source,
+                  "drain",
+                  "2",
+                  "--bootstrap-server=" + node.bootstrap,
+                  "--execute",
+                  "--throttle=0.001")) {
+            Await.until(
+                "the move",
+                () -> !admin.listPartitionReassignments().reassignments().get().isEmpty());
+            drain.kill();
+          }
+          return dynamicConfigs(admin);
+        }
+      }
+    }
+  }
+
+  private static ServerProcess otherBroker(
+      int id, List<Path> classes, Path directory, SingleNode first) throws IOException {
+    Path home = Files.createDirectory(directory.resolve("broker" + id));
+    int port = FreePorts.free();
+    Files.write(
+        home.resolve("server.properties"),
+        List.of(
+            "broker.id=" + id,
+            "listeners=PLAINTEXT://127.0.0.1:" + port,
+            "zookeeper.connect=" + first.metadataAddress,
+            "log.dirs=" + directory.resolve("data/logs" + id),
+            "log.retention.ms=-1",
+            "controlled.shutdown.enable=false"));
+    return ReleasedCastellanBuild.launch(
+        classes,
+        home,
+        Map.of(),
+        ReadinessProbe.kafka(port),
+        List.of("run", "--server-properties", "server.properties"));
+  }
+
+  private static List<String> dynamicConfigs(Admin admin) throws Exception {
+    List<ConfigResource> resources = new ArrayList<>();
+    resources.add(new ConfigResource(ConfigResource.Type.TOPIC, STORED));
+    Stream.of("", "1", "2")
+        .forEach(id -> resources.add(new ConfigResource(ConfigResource.Type.BROKER, id)));
+    Set<String> lines = new TreeSet<>();
+    admin
+        .describeConfigs(resources)
+        .all()
+        .get()
+        .forEach(
+            (resource, config) ->
+                config.entries().stream()
+                    .filter(entry -> entry.source().name().startsWith("DYNAMIC"))
+                    .forEach(entry -> lines.add(entry.name() + "=" + entry.value())));
+    return List.copyOf(lines);
+  }
+
+  private static String[] copyCommand(String tool, String location, SingleNode node) {
+    return new String[] {
+      tool,
+      location,
+      "--bootstrap-server=" + node.bootstrap,
+      "--zookeeper=" + node.metadataAddress,
+      "--amqp=http://127.0.0.1:" + node.amqp.httpPort()
+    };
+  }
+
+  private static void assertRecordsRemain(List<String> stored, SingleNode node) {
+    Set<String> present = Set.copyOf(node.kafka.records());
+    assertEquals(
+        List.of(),
+        stored.stream()
+            .filter(line -> line.contains(" epoch ") && !present.contains(line))
+            .toList());
+  }
+
+  /** A side file that cannot be read is rebuilt or ignored, which only a warning shows. */
+  private static void assertNoFileWasRejected(SingleNode node) {
+    assertEquals(List.of(), node.warnings().stream().filter(REJECTED_FILE.asPredicate()).toList());
+  }
+
+  private SingleNode nodeWithServices(Path home, Layout layout) throws IOException {
+    SingleNode node = new SingleNode(home, layout);
+    node.enableAmqp();
+    node.configure("castellan.schema.registry.listener=127.0.0.1:" + registryPort);
+    return node;
+  }
+
+  private SingleNode tieredNode(Path home) throws IOException {
+    SingleNode node = nodeWithServices(home, Layout.KRAFT);
+    TierConfig.AIVEN.forEach(node::configure);
+    TierConfig.directory(Files.createDirectories(home.resolve("data/store")))
+        .forEach(node::configure);
+    node.configure(
+        "remote.log.manager.task.interval.ms=100",
+        "log.retention.check.interval.ms=100",
+        "log.initial.task.delay.ms=100",
+        "remote.log.metadata.manager.listener.name=PLAINTEXT",
+        "rlmm.config.remote.log.metadata.topic.num.partitions=1",
+        "rlmm.config.remote.log.metadata.topic.replication.factor=1",
+        "rlmm.config.remote.log.metadata.topic.min.isr=1");
+    return node;
+  }
+
+  /** Waits until some of the records that were written last are only in the store. */
+  private static void tierRecords(SingleNode node) throws Exception {
+    String topic = ClusterContents.RECORDS;
+    List<AlterConfigOp> changes =
+        Stream.of(
+                new ConfigEntry("remote.storage.enable", "true"),
+                new ConfigEntry("local.retention.bytes", "1"))
+            .map(entry -> new AlterConfigOp(entry, AlterConfigOp.OpType.SET))
+            .toList();
+    try (Admin admin = node.kafka.admin()) {
+      admin
+          .incrementalAlterConfigs(
+              Map.of(new ConfigResource(ConfigResource.Type.TOPIC, topic), changes))
+          .all()
+          .get();
+      long first = offset(admin, topic, OffsetSpec.latest()) - ClusterContents.RECORDS_PER_TOPIC;
+      Await.until(
+          "a segment to leave the disk",
+          () -> offset(admin, topic, OffsetSpec.earliestLocal()) > first);
+    }
+  }
+
+  private static long offset(Admin admin, String topic, OffsetSpec spec) throws Exception {
+    TopicPartition partition = new TopicPartition(topic, 0);
+    return admin.listOffsets(Map.of(partition, spec)).partitionResult(partition).get().offset();
+  }
+
+  private static void writeAmqp(ReleasedCastellanBuild release, AmqpNode node) throws Exception {
+    AmqpContents.importDefinitions(node);
+    AmqpContents.write(node, "amqp");
+    if (release.isAtLeast(ReleasedCastellanBuild.FOURTH)) {
+      // The protection is a tagged field.
+      assertEquals(204, node.http("POST", "vhosts/v/deletion/protection", "{}").status());
+    }
+  }
+
+  private static void checkAmqp(ReleasedCastellanBuild release, AmqpNode node) throws Exception {
+    AmqpContents.read(node, "amqp");
+    assertEquals(
+        release.isAtLeast(ReleasedCastellanBuild.FOURTH) ? 412 : 204,
+        node.http("DELETE", "vhosts/v", "").status());
+  }
+
+  private void writeSchemas() throws Exception {
+    Await.until("the registry", () -> registry("GET", "subjects", "").isArray());
+    registry("PUT", "config/plain", "{'compatibility':'NONE'}");
+    register("plain", "int");
+    register("plain", "string");
+    register("deleted", "bytes");
+    registry("DELETE", "subjects/deleted", "");
+    register(":.context:subject", "int");
+  }
+
+  /** Returns the new id. With metadata, release 0.3 computes other GUIDs than later ones. */
+  private int register(String subject, String type) throws Exception {
+    String body = "{'schema':'\\'" + type + "\\'','metadata':{'properties':{'owner':'ops'}}}";
+    return registry("POST", "subjects/" + subject + "/versions", body).path("id").asInt();
+  }
+
+  private List<String> readServices(SingleNode node) throws Exception {
+    List<String> lines = node.kafka.records();
+    lines.add(AmqpContents.definitions(node.amqp));
+    Await.until("the registry", () -> !registry("GET", "subjects", "").isEmpty());
+    for (String path : List.of("subjects", "subjects?deleted=true", "config/plain")) {
+      lines.add(path + " " + registry("GET", path, ""));
+    }
+    for (String path :
+        List.of("plain/versions/1", "plain/versions/2", ":.context:subject/versions/1")) {
+      JsonNode version = registry("GET", "subjects/" + path, "");
+      lines.add(
+          path
+              + " "
+              + Stream.of("id", "guid", "schema", "metadata").map(version::required).toList());
+      for (String key : List.of("id", "guid")) {
+        String lookUp =
+            "schemas/"
+                + key
+                + "s/"
+                + version.path(key).asText()
+                + "?subject="
+                + version.path("subject").asText();
+        assertEquals(version.path("schema"), registry("GET", lookUp, "").path("schema"));
+      }
+    }
+    return lines;
+  }
+
+  private JsonNode registry(String method, String path, String json) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + registryPort + "/" + path))
+            .header("Content-Type", "application/json")
+            .method(method, HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
+            .build();
+    HttpResponse<String> response = HTTP.send(request, HttpResponse.BodyHandlers.ofString());
+    if (response.statusCode() != 200) {
+      throw new IOException(path + ": " + response.body());
+    }
+    return new ObjectMapper().readTree(response.body());
+  }
+}
