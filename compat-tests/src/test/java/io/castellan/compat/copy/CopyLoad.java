@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.charset.StandardCharsets;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KraftCluster;
@@ -49,6 +48,8 @@ final class CopyLoad implements AutoCloseable {
   static final String STATE = "state";
   static final String GROUP = "billing";
   static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final long FAST_PAUSE_MS = 50;
+  private static final long SLOW_PAUSE_MS = 700;
 
   /** A record with everything that a copy must keep. */
   record Entry(
@@ -64,6 +65,9 @@ final class CopyLoad implements AutoCloseable {
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Future<?>> producers = new ArrayList<>();
   private volatile boolean running = true;
+
+  /** The pause after each commit, which is shorter while the test waits for records. */
+  private volatile long pauseMs = SLOW_PAUSE_MS;
 
   /** Returns once compaction has left gaps. */
   CopyLoad(String bootstrap, int replicas) throws Exception {
@@ -151,7 +155,7 @@ final class CopyLoad implements AutoCloseable {
                   each.getKey().value(),
                   List.of(each.getKey().headers().toArray())));
         }
-        LockSupport.parkNanos(100_000_000);
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMs));
       }
     }
     return count;
@@ -165,10 +169,12 @@ final class CopyLoad implements AutoCloseable {
 
   void awaitMore() throws Exception {
     int before = committed.size();
+    pauseMs = FAST_PAUSE_MS;
     Await.until(
         "more records",
         TIMEOUT,
         () -> committed.size() > before + 100 || producers.stream().anyMatch(Future::isDone));
+    pauseMs = SLOW_PAUSE_MS;
     if (producers.stream().anyMatch(Future::isDone)) {
       stop();
     }

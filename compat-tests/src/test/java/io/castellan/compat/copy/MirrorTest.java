@@ -194,6 +194,7 @@ class MirrorTest {
     }
     changeLeaders(source);
     Set<CopyLoad.Entry> consumed = CopyLoad.consume(source);
+    load.awaitMore();
     expect("mirror promote --wait 0" + clusters, 1, "lacks offsets");
     try (ServerProcess mirror = mirror(clusters)) {
       load.awaitMore();
