@@ -80,7 +80,7 @@ class TieredSwapTest {
     cluster.allowError("InvalidReplicationFactorException");
     // Apache refuses a batch while it becomes leader, and logs the next one in flight as an error.
     cluster.allowError("ReplicaManager .*\\norg.apache.kafka.*OutOfOrderSequenceException");
-    cluster.format(APACHE_4_4);
+    cluster.format(CASTELLAN);
     cluster.start(APACHE_4_4, CONTROLLER);
 
     cluster.start(APACHE_4_4, 1, 2);
