@@ -98,6 +98,11 @@
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0</surefire.argLine>
     <!-- Options that depend on the machine; see .ci/run. -->
     <surefire.hostArgs/>
+    <!-- The number of test JVMs. -->
+    <forkCount>2</forkCount>
+    <!-- For each test, and each method that sets one up. JUnit then dumps the threads to the test's output. -->
+    <castellan.timeout.seconds>600</castellan.timeout.seconds>
+    <surefire.timeoutArgs>-Dcastellan.timeout.seconds=${castellan.timeout.seconds} -Djunit.jupiter.execution.timeout.default=${castellan.timeout.seconds} -Djunit.jupiter.execution.timeout.threaddump.enabled=true</surefire.timeoutArgs>
   </properties>
 
   <dependencyManagement>
@@ -809,15 +814,13 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <!-- Two test JVMs, because tests mostly wait for disks, timers and other processes. -->
-            <forkCount>2</forkCount>
             <systemPropertyVariables>
               <!-- Embedded brokers get several event loops, so that races also show on small machines. -->
               <castellan.network.threads>2</castellan.network.threads>
               <!-- Tests share a JVM, so one test's log lines must not suppress those that the next one checks. -->
               <castellan.log.burst>0</castellan.log.burst>
             </systemPropertyVariables>
-            <argLine>${surefire.argLine} ${surefire.hostArgs}</argLine>
+            <argLine>${surefire.argLine} ${surefire.hostArgs} ${surefire.timeoutArgs}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- The servers log to target/surefire-reports/CLASS-output.txt. -->
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -959,6 +962,7 @@
       <id>full-matrix</id>
       <properties>
         <castellan.matrix>full</castellan.matrix>
+        <castellan.timeout.seconds>7200</castellan.timeout.seconds>
         <compat.tests>*Test</compat.tests>
         <excludedGroups/>
       </properties>
@@ -968,6 +972,7 @@
             <artifactId>maven-surefire-plugin</artifactId>
             <configuration>
               <systemPropertyVariables>
+                <castellan.matrix>full</castellan.matrix>
                 <castellan.cells>.*</castellan.cells>
               </systemPropertyVariables>
             </configuration>

@@ -142,7 +142,8 @@
               <goal>verify</goal>
             </goals>
             <configuration>
-              <argLine>${surefire.argLine}</argLine>
+              <forkCount>1</forkCount>
+              <argLine>${surefire.argLine} ${surefire.timeoutArgs}</argLine>
               <classpathDependencyScopeExclude>runtime</classpathDependencyScopeExclude>
               <additionalClasspathDependencies>
                 <dependency>

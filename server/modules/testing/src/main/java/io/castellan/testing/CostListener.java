@@ -11,18 +11,21 @@ import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 
 /**
- * Appends a line for each test class to the file that {@code castellan.costs} names: its wall and
- * CPU time in milliseconds, and its name. A JVM runs one class at a time.
+ * Appends a line for each test class to the file that {@code castellan.costs} names: its wall time,
+ * its CPU time, the part of the wall time that it waited for {@link RealTimers}, all in
+ * milliseconds, and its name. A JVM runs one class at a time.
  */
 public final class CostListener implements TestExecutionListener {
   private final String file = System.getProperty("castellan.costs", "");
   private long startNanos;
   private long startCpuMs;
+  private long startWaitedNanos;
 
   @Override
   public void executionStarted(TestIdentifier test) {
     if (isMeasured(test)) {
       startNanos = System.nanoTime();
+      startWaitedNanos = RealTimersLock.waitedNanos();
       startCpuMs = ProcessTree.cpuMs();
     }
   }
@@ -31,7 +34,10 @@ public final class CostListener implements TestExecutionListener {
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
     if (isMeasured(test)) {
       long wallMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
-      String line = wallMs + " " + (ProcessTree.cpuMs() - startCpuMs) + " " + test.getDisplayName();
+      long cpuMs = ProcessTree.cpuMs() - startCpuMs;
+      long waitedMs =
+          TimeUnit.NANOSECONDS.toMillis(RealTimersLock.waitedNanos() - startWaitedNanos);
+      String line = wallMs + " " + cpuMs + " " + waitedMs + " " + test.getDisplayName();
       try {
         Files.writeString(
             Path.of(file), line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
