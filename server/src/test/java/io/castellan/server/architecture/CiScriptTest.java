@@ -1,0 +1,75 @@
+package io.castellan.server.architecture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Maven ignores failed tests in CI, so the verdict is that of {@code .ci/run}. */
+@EnabledOnOs(OS.LINUX)
+class CiScriptTest {
+  private static final String GOAL =
+      "echo '[INFO] --- surefire:3.5.4:test (default-test) @ castellan-kafka ---'\n";
+
+  @TempDir Path root;
+
+  @BeforeEach
+  void copyScripts() throws IOException {
+    Files.createDirectory(root.resolve(".ci"));
+    Files.copy(Path.of("../.ci/run"), root.resolve(".ci/run"));
+    Files.copy(Path.of("../.ci/report"), root.resolve(".ci/report"));
+    script(".ci/install", "");
+    script(".ci/lint", "");
+  }
+
+  @Test
+  void passesWithTheCostOfPhasesAndClasses() throws Exception {
+    assertEquals(0, run(GOAL + "echo 9000 4000 2000 SomeTest >>target/ci/classes"));
+    assertOutput(".* tests: kafka\n.* 7 +4 +2  SomeTest\n.*PASSED\n");
+  }
+
+  @Test
+  void failsWithTheFailedTestsOfAllModules() throws Exception {
+    assertEquals(1, run(GOAL + "echo '[ERROR] ATest.a'\n" + GOAL + "printf '[ERROR] BTest.b'"));
+    assertOutput(".*FAILED\n.*ATest.a\n.*BTest.b\n");
+  }
+
+  @Test
+  void failsIfMavenIsKilled() throws Exception {
+    assertEquals(1, run("kill -9 $$"));
+    assertOutput(".*FAILED\n.*status 137\n");
+  }
+
+  @Test
+  void failsIfAParallelStepDoes() throws Exception {
+    script(".ci/lint", "exit 3");
+    assertEquals(3, run(GOAL));
+  }
+
+  private int run(String verify) throws Exception {
+    script("mvn", "case $* in *verify*) ;; *) exit ;; esac\n" + verify);
+    ProcessBuilder run = new ProcessBuilder(root.resolve(".ci/run").toString());
+    run.environment().put("PATH", root + ":" + System.getenv("PATH"));
+    return run.redirectErrorStream(true)
+        .redirectOutput(root.resolve("output").toFile())
+        .start()
+        .waitFor();
+  }
+
+  private void script(String name, String body) throws IOException {
+    Path file = Files.writeString(root.resolve(name), "#!/bin/sh\n" + body + "\n");
+    assertTrue(file.toFile().setExecutable(true));
+  }
+
+  private void assertOutput(String regex) throws IOException {
+    String output = Files.readString(root.resolve("output"));
+    assertTrue(output.matches("(?s)" + regex), output);
+  }
+}
