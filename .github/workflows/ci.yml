@@ -1,26 +1,38 @@
 name: CI
 
+# A push or a pull request runs .ci/run. The schedule and a manual start run the full matrix, in parts.
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * 6'
+  workflow_dispatch:
 
 permissions:
   contents: read
 
+# Only a pull request's runs replace each other.
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event.pull_request.number || github.run_id }}
   cancel-in-progress: true
 
 jobs:
   verify:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '["ci"]' || '[1, 2, 3, 4, 5, 6]') }}
+    timeout-minutes: ${{ matrix.part == 'ci' && 90 || 360 }}
     container:
-      # Debian 12, whose packages .ci/run installs, with Git and Node.js.
+      # Debian 12, whose packages .ci/install installs, with Git and Node.js.
       image: node:20-bookworm
-      # An init process reaps the servers that tests leave to it. Chromium needs the shared memory.
-      options: --init --shm-size=1g
+      # An init process reaps the servers that tests leave to it. Chromium needs the shared memory. The tests of the image's
+      # layout and of the package, and the soak test, create namespaces.
+      options: --init --shm-size=1g --privileged
+    env:
+      LANG: C.UTF-8
     steps:
       - uses: actions/checkout@v5
         with:
@@ -30,16 +42,43 @@ jobs:
       - name: Install the JDK and Maven
         run: |
           apt-get -q update
-          apt-get -qy install --no-install-recommends openjdk-17-jdk-headless maven
+          apt-get -qy install --no-install-recommends openjdk-17-jdk-headless maven zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          # Java takes its home directory from the user's account, and the runner sets another HOME.
+          mkdir -p "$HOME/.m2"
+          ln -s "$HOME/.m2" ~root/.m2
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run
-        env:
-          LANG: C.UTF-8
-      - uses: actions/upload-artifact@v4
-        if: failure()
+      - uses: actions/cache@v4
         with:
-          name: test-reports
-          path: '**/target/surefire-reports'
+          path: |
+            ~/.m2/repository
+            ~/.npm
+            ~/.cache/castellan-helm
+            ~/.cache/castellan-rabbitmq-*
+            ~/.cache/castellan-seaweedfs-*
+            ~/.cache/castellan-serializers-*
+          key: downloads-${{ hashFiles('.ci/install') }}-${{ hashFiles('**/pom.xml', '**/*.jars') }}
+          restore-keys: downloads-${{ hashFiles('.ci/install') }}-
+      - if: matrix.part == 'ci'
+        run: .ci/run
+      - if: matrix.part != 'ci'
+        run: |
+          .ci/install full-matrix
+          .ci/run -Pfull-matrix -Dcastellan.part=${{ matrix.part }}/${{ strategy.job-total }}
+      - name: Show the cost
+        if: always()
+        run: test ! -f target/ci/report.txt || sed 's/^/    /' target/ci/report.txt >>"$GITHUB_STEP_SUMMARY"
+      - uses: actions/upload-artifact@v4
+        if: failure() || cancelled()
+        with:
+          name: test-reports-${{ matrix.part }}
+          path: |
+            target/ci
+            **/target/surefire-reports
+            **/target/failsafe-reports
+            server/target/accidents
+            compat-tests/target/console-screenshots
+            /tmp/castellan-*/**/*.log
+            /tmp/junit*/**/*.log
