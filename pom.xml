@@ -928,6 +928,9 @@
             <artifactId>spotless-maven-plugin</artifactId>
             <configuration>
               <java>
+                <includes>
+                  <include>src/**/*.java</include>
+                </includes>
                 <googleJavaFormat>
                   <version>1.28.0</version>
                 </googleJavaFormat>

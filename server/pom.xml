@@ -316,7 +316,8 @@
                   <executable>${java.home}/bin/java</executable>
                   <arguments>
                     <argument>-XX:TieredStopAtLevel=1</argument>
-                    <argument>src/dist/licenses/GatherLicenses.java</argument>
+                    <argument>--class-path=${project.build.directory}/build-classes</argument>
+                    <argument>io.castellan.dist.GatherLicenses</argument>
                     <argument>${project.basedir}/src/dist/licenses/libraries.txt</argument>
                     <argument>../libexec/tools</argument>
                     <argument>${project.build.directory}</argument>
@@ -364,6 +365,20 @@
                     <root>${project.basedir}/src/dist/java</root>
                   </compileSourceRoots>
                   <outputDirectory>${dist.directory}/entry-points</outputDirectory>
+                </configuration>
+              </execution>
+              <execution>
+                <id>dist-licenses</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>testCompile</goal>
+                </goals>
+                <configuration>
+                  <skip>false</skip>
+                  <compileSourceRoots>
+                    <root>${project.basedir}/src/dist/licenses</root>
+                  </compileSourceRoots>
+                  <outputDirectory>${project.build.directory}/build-classes</outputDirectory>
                 </configuration>
               </execution>
             </executions>

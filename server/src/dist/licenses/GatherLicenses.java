@@ -1,3 +1,5 @@
+package io.castellan.dist;
+
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -80,7 +82,7 @@ final class GatherLicenses {
       if (!library.matches("\\S+:\\S+:\\S+")) {
         continue;
       }
-      String[] id = library.split(":");
+      String[] id = library.split(":", -1);
       Map<String, String> texts = new TreeMap<>();
       for (String directory : List.of("lib", "resolver-lib")) {
         for (Path jar : list(target.resolve(directory), id[1] + "-" + id[2] + "{,-*}.jar")) {
@@ -113,14 +115,14 @@ final class GatherLicenses {
     for (Path lock : list(locks, "*.lock")) {
       Files.readAllLines(lock).stream()
           .filter(line -> line.startsWith("jar "))
-          .forEach(line -> libraries.add(line.split(" ")[3]));
+          .forEach(line -> libraries.add(line.split(" ", -1)[3]));
     }
     for (String library : libraries) {
       List<Row> matching = rowsOf(library);
       if (matching.stream().noneMatch(row -> row.part().isEmpty())) {
         errors.add("No license text for " + library);
       }
-      String file = "licenses/tools/" + library.split(":")[0] + ".txt";
+      String file = "licenses/tools/" + library.split(":", -1)[0] + ".txt";
       for (Row row : matching) {
         textsOf(row).forEach((name, text) -> add(file, library + ", " + name, text));
       }
