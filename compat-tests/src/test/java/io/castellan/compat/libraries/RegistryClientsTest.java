@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 class RegistryClientsTest {
-  /** A Python with conda-forge's python-confluent-kafka, as {@code .ci/run} installs it. */
+  /** A Python with conda-forge's python-confluent-kafka, as {@code .ci/install} installs it. */
   private static final String PYTHON =
       System.getenv("HOME") + "/.cache/castellan-serializers-2.14.0/bin/python";
 
@@ -54,7 +54,7 @@ class RegistryClientsTest {
     String kafkaJs = nodeLibrary("@kafkajs/confluent-schema-registry");
     ThirdParty.require(
         python.isPresent() && !confluent.isEmpty() && !kafkaJs.isEmpty(),
-        "The schema registry's clients are not installed; see .ci/run");
+        "The schema registry's clients are not installed; see .ci/install");
     Clients clients =
         new Clients(
             List.of(python.orElseThrow(), script("registry/confluent_python.py")),

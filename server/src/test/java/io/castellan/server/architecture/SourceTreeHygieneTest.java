@@ -44,7 +44,7 @@ class SourceTreeHygieneTest {
           "zk-protocol");
   private static final Set<String> GENERATED_DIRS =
       Set.of("target", "conf", "data", "logs", "tools");
-  private static final List<Path> FILES = listFiles();
+  static final List<Path> FILES = listFiles();
 
   @Test
   void repositoryRootHasNoUnexpectedFilesOrDirectories() throws IOException {
