@@ -172,7 +172,7 @@ public final class ConfigProviderResolver {
   }
 
   private String resolve(String key, String text) {
-    if (names.isEmpty() || isProviderDefinitionKey(key)) {
+    if (names.isEmpty() || isProviderDefinitionKey(key) || !text.contains("${")) {
       return text;
     }
     Matcher reference = REFERENCE.matcher(text);
