@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,32 @@ class CompatibilityHarnessSelfTest {
       assertTrue(second.out().contains("> get /a\ny\n"), second::out);
       assertFalse(second.events().contains("NodeDataChanged"), second::events);
       assertTrue(server.isAlive());
+    }
+  }
+
+  @Test
+  void clientThatAToolLeavesOpenDoesNotSpin(@TempDir Path directory) {
+    int port = FreePorts.free();
+    try (ServerProcess server = CastellanProcessLauncher.zooKeeper(directory, port);
+        ApacheCliToolRunner tools =
+            ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
+      for (String expected : List.of("[]", "[false]")) {
+        CliToolResult run =
+            tools.run(LeakyTool.class.getName(), List.of("127.0.0.1:" + port), List.of(), false);
+        assertEquals(List.of(expected), run.lines(), server::output);
+      }
+    }
+  }
+
+  /** Prints whether earlier runs' selectors are interrupted, which keeps them from blocking. */
+  public static final class LeakyTool {
+    public static void main(String[] args) throws Exception {
+      System.out.println(
+          Thread.getAllStackTraces().keySet().stream()
+              .filter(thread -> thread.getName().contains("SendThread"))
+              .map(Thread::isInterrupted)
+              .toList());
+      new ZooKeeper(args[0], 30_000, event -> {}).exists("/", false);
     }
   }
 

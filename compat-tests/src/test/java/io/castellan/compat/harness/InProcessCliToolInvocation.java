@@ -28,6 +28,10 @@ final class InProcessCliToolInvocation {
   private static final long HOOK_TIMEOUT_MS = 10_000;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+  /** The I/O threads of clients that a tool leaves open. An interrupt makes them spin for ever. */
+  private static final String SELECTOR_THREADS =
+      ".*-SendThread.*|kafka-(admin-client|producer-network)-thread.*";
+
   private final CliToolRunRequest request;
   private final ClassLoader loader;
   private final ToolThreadGroup group = new ToolThreadGroup(this);
@@ -70,7 +74,9 @@ final class InProcessCliToolInvocation {
     }
     finished = true;
     hooks().keySet().retainAll(hooksBefore);
-    group.interrupt();
+    toolThreads().stream()
+        .filter(thread -> !thread.getName().matches(SELECTOR_THREADS))
+        .forEach(Thread::interrupt);
     return new CliToolResult(
         ended ? status : CliToolResult.HUNG, text(out), text(err), text(events));
   }

@@ -58,7 +58,7 @@ class KafkaClientVersionMatrixTest {
     return TOOLS.computeIfAbsent(release, ApacheCliToolRunner::withTestClients);
   }
 
-  /** The tools of 0.8 leave busy threads behind, so the next test gets a new JVM. */
+  /** The tools of 0.8 leave their clients open, so the next test gets a new JVM. */
   @AfterEach
   void stopOldestTools() {
     tools(ApacheRelease.KAFKA_0_8_2_2).close();
