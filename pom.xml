@@ -894,6 +894,8 @@
     <profile>
       <id>ci</id>
       <properties>
+        <!-- More than two cores need, because the slow tests often wait for timers or for their turn. -->
+        <forkCount>3</forkCount>
         <compat.tests>*Test</compat.tests>
         <excludedGroups/>
       </properties>
