@@ -77,7 +77,6 @@
     <mima.plexus-utils.version>3.6.1</mima.plexus-utils.version>
     <junit.version>6.0.1</junit.version>
     <archunit.version>1.4.1</archunit.version>
-    <japicmp.version>0.27.0</japicmp.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <jazzer.version>0.30.0</jazzer.version>
     <error-prone.version>2.42.0</error-prone.version>
@@ -486,23 +485,6 @@
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
         <scope>test</scope>
-      </dependency>
-      <!-- Compares the public API with the last release. -->
-      <dependency>
-        <groupId>com.github.siom79.japicmp</groupId>
-        <artifactId>japicmp</artifactId>
-        <version>${japicmp.version}</version>
-        <scope>test</scope>
-        <exclusions>
-          <exclusion>
-            <groupId>com.google.guava</groupId>
-            <artifactId>guava</artifactId>
-          </exclusion>
-          <exclusion>
-            <groupId>org.glassfish.jaxb</groupId>
-            <artifactId>jaxb-runtime</artifactId>
-          </exclusion>
-        </exclusions>
       </dependency>
       <!-- Parses an operator's log4j2.yaml, and loads only then. Tests read the compose files and the rendered Helm chart with it. -->
       <dependency>

@@ -114,14 +114,10 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>com.github.siom79.japicmp</groupId>
-      <artifactId>japicmp</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
-      <scope>test</scope>
+      <!-- The test scope would take it off the server's class path. -->
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>com.rabbitmq</groupId>
