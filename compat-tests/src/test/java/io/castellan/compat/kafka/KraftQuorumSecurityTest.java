@@ -9,7 +9,6 @@ import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
-import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.KafkaRequests;
 import io.castellan.testing.RealTimers;
@@ -22,8 +21,6 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -56,7 +53,7 @@ class KraftQuorumSecurityTest {
       cluster
           .controllers()
           .forEach(id -> cluster.configure(id, "controller.quorum.voters=" + voters));
-      cluster.format(APACHE_4_4);
+      cluster.format(CASTELLAN);
       cluster.start(APACHE_4_4, 3);
       cluster.start(CASTELLAN, 1);
       cluster.start(APACHE_4_4, 2);
@@ -67,9 +64,10 @@ class KraftQuorumSecurityTest {
         for (int broker : cluster.brokers()) {
           createTopic(cluster.port(broker), "topic-" + ++topics);
         }
-        for (int broker : cluster.brokers()) {
-          awaitTopics(cluster.port(broker), topics);
-        }
+        int count = topics;
+        cluster
+            .everyBroker()
+            .awaitMetadata(count + " topics", metadata -> metadata.topics().size() == count);
       }
       cluster.stopAll();
     }
@@ -112,15 +110,5 @@ class KraftQuorumSecurityTest {
         KafkaRequests.send(port, request, 7, CreateTopicsResponseData.class, TIMEOUT);
     assertEquals(
         Errors.NONE, Errors.forCode(response.topics().find(name).errorCode()), response::toString);
-  }
-
-  private static void awaitTopics(int port, int count) {
-    MetadataRequestData all = new MetadataRequestData().setTopics(null);
-    Await.until(
-        count + " topics on port " + port,
-        TIMEOUT,
-        () ->
-            KafkaRequests.send(port, all, 12, MetadataResponseData.class, TIMEOUT).topics().size()
-                == count);
   }
 }

@@ -45,7 +45,7 @@ class KraftRebalanceTest {
                 .add(Roles.COMBINED, 1)
                 .add(Roles.BROKER, 2, 3);
         Admin admin = cluster.admin()) {
-      cluster.format(KraftServer.APACHE_4_4);
+      cluster.format(KraftServer.CASTELLAN);
       cluster.startAll(KraftServer.APACHE_4_4);
       fill(cluster, admin);
       long total = diskUse(admin).getSum();
@@ -82,6 +82,7 @@ class KraftRebalanceTest {
     Map<Integer, List<Integer>> replicas = new TreeMap<>();
     IntStream.range(0, PARTITIONS).forEach(partition -> replicas.put(partition, List.of(1, 2)));
     admin.createTopics(List.of(new NewTopic(TOPIC, replicas))).all().get();
+    cluster.everyBroker().awaitInSync(TOPIC);
     try (var producer =
         new KafkaProducer<>(
             Map.<String, Object>of("bootstrap.servers", cluster.bootstrap()),

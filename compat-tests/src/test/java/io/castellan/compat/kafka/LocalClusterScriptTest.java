@@ -15,6 +15,7 @@ import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
@@ -32,7 +33,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.admin.TopicDescription;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -65,24 +65,22 @@ class LocalClusterScriptTest {
         IntStream.range(BROKER + offset, BROKER + offset + 3)
             .mapToObj(port -> "127.0.0.1:" + port)
             .collect(Collectors.joining(","));
+    EveryBroker brokers = EveryBroker.of(bootstrap);
     AckedRecordDurabilityVerifier producers;
     try (ScriptProcess servers = new ScriptProcess(installation, directory, "cluster", offset)) {
       for (int i = 0; i < 3; i++) {
         servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset + i)::isReady);
         servers.await(ReadinessProbe.kafka(BROKER + offset + i)::isReady);
       }
-      try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
-        servers.await(() -> admin.describeCluster().nodes().get().size() == 3);
-        admin.createTopics(List.of(new NewTopic("t", 3, (short) 3))).all().get();
-        servers.await(() -> isInSync(admin));
-      }
+      brokers.awaitBrokers(3);
+      KafkaTestSetupClient.createTopic(bootstrap, new NewTopic("t", 3, (short) 3));
+      brokers.awaitInSync("t");
       producers = produceAndVerify(bootstrap);
       servers.terminateAndVerify();
     }
     try (ScriptProcess servers = new ScriptProcess(installation, directory, "cluster", offset)) {
-      try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
-        servers.await(() -> isInSync(admin));
-      }
+      servers.await(ReadinessProbe.kafka(BROKER + offset)::isReady);
+      brokers.awaitInSync("t");
       producers.stopAndVerify();
       servers.terminateAndVerify();
     }
@@ -220,12 +218,6 @@ class LocalClusterScriptTest {
       producers.stopAndVerify();
       return producers;
     }
-  }
-
-  private static boolean isInSync(Admin admin) throws Exception {
-    TopicDescription topic = admin.describeTopics(List.of("t")).allTopicNames().get().get("t");
-    return topic != null
-        && topic.partitions().stream().allMatch(partition -> partition.isr().size() == 3);
   }
 
   /** The process of the {@code castellan run} script and the servers that it started. */

@@ -130,7 +130,7 @@ class TieredFaultsTest {
       runLoad();
       proxy.heal();
       assertEquals(Set.of(Fault.values()), proxy.injected().keySet());
-      eventually("the bucket to match the metadata", this::assertBucketMatches);
+      Await.eventually("the bucket to match the metadata", TIMEOUT, this::assertBucketMatches);
       deleteTopicsWithCrash();
     } catch (RuntimeException | AssertionError e) {
       throw new AssertionError("seed " + seed + ", " + history + ", " + proxy.injected(), e);
@@ -138,8 +138,7 @@ class TieredFaultsTest {
   }
 
   private void createTopics() {
-    Await.until(
-        "all brokers", TIMEOUT, () -> get(clients.admin().describeCluster().nodes()).size() == 3);
+    cluster.everyBroker().awaitBrokers(BROKERS.size());
     List<NewTopic> topics = new ArrayList<>();
     for (String name : TOPICS) {
       String roll = name.equals(LARGE.topic()) ? "segment.bytes=6000000" : "segment.ms=1000";
@@ -372,8 +371,9 @@ class TieredFaultsTest {
     if (CompatibilityMatrix.isFull()) {
       cluster.startAll(CASTELLAN);
     }
-    eventually(
+    Await.eventually(
         "an empty bucket",
+        TIMEOUT,
         () -> {
           assertEquals(Map.of(), s3.objects());
           assertEquals(List.of(), s3.unfinishedUploads());
@@ -404,29 +404,7 @@ class TieredFaultsTest {
 
   /** Waits until no replica of any topic is missing, so that the next event takes only one. */
   private void awaitInSync() {
-    Await.until(
-        "all replicas to be in sync",
-        TIMEOUT,
-        () -> {
-          Set<String> names = new TreeSet<>(TOPICS);
-          names.add(MetadataTopic.NAME);
-          return get(clients.admin().describeTopics(names).allTopicNames()).values().stream()
-              .flatMap(topic -> topic.partitions().stream())
-              .allMatch(partition -> partition.isr().size() == BROKERS.size());
-        });
-  }
-
-  private static void eventually(String description, Runnable assertions) {
-    Await.until(
-        description,
-        TIMEOUT,
-        () -> {
-          try {
-            assertions.run();
-            return true;
-          } catch (AssertionError notYet) {
-            throw new IllegalStateException(notYet);
-          }
-        });
+    TOPICS.forEach(cluster.everyBroker()::awaitInSync);
+    cluster.everyBroker().awaitInSync(MetadataTopic.NAME);
   }
 }
