@@ -1,6 +1,5 @@
 package io.castellan.compat.zk;
 
-
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
