@@ -89,6 +89,8 @@
               <castellan.version>${project.version}</castellan.version>
             </properties>
             <streamLogs>true</streamLogs>
+            <!-- Under .ci/run, a failure would otherwise be only a warning. -->
+            <ignoreFailures>false</ignoreFailures>
           </configuration>
         </plugin>
       </plugins>

@@ -56,6 +56,7 @@ class LogSegmentFilesParityTest {
       boolean retention, @TempDir Path root) throws Exception {
     CompatibilityMatrix.sample(!retention);
     // The client's codec libraries determine the bytes of the batches, so its release is fixed.
+    // The JDK's gzip must be zlib's, as on Debian, and not zlib-ng's.
     try (ApacheCliToolRunner client = ApacheCliToolRunner.forLongRuns(ApacheRelease.KAFKA_3_9_2)) {
       String[] expected =
           Recordings.text(
@@ -145,6 +146,7 @@ class LogSegmentFilesParityTest {
         if (attempt == ATTEMPTS || !String.valueOf(e.getMessage()).contains("the move did not")) {
           throw e;
         }
+        System.err.println("Apache Kafka starts over after attempt " + attempt + ": " + e);
       }
       Files.move(directory, directory.resolveSibling("apache-" + attempt));
     }

@@ -3,7 +3,6 @@ package io.castellan.server.metrics.prometheus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -19,6 +18,7 @@ import io.castellan.server.zk.TestEnsemble;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -286,11 +286,13 @@ class MonitoringConfigTest {
   }
 
   private static Path program(String program) {
-    return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-        .map(directory -> Path.of(directory, program))
-        .filter(Files::isExecutable)
-        .findFirst()
-        .orElseGet(
-            () -> abort(program + " is not on the PATH; install the Debian package prometheus"));
+    var found =
+        Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
+            .map(directory -> Path.of(directory, program))
+            .filter(Files::isExecutable)
+            .findFirst();
+    ThirdParty.require(
+        found.isPresent(), program + " is not on the PATH; install the Debian package prometheus");
+    return found.orElseThrow();
   }
 }

@@ -3,10 +3,10 @@ package io.castellan.server.tls;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsStore;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,7 +97,8 @@ class PemFilesTest {
               .redirectError(directory.resolve("errors").toFile())
               .start();
     } catch (IOException e) {
-      process = abort("openssl is not installed");
+      ThirdParty.require(false, "openssl is not installed");
+      throw e;
     }
     assertEquals(0, process.waitFor(), Files.readString(directory.resolve("errors")));
   }
