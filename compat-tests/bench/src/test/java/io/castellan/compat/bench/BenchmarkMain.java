@@ -7,6 +7,7 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -45,6 +46,7 @@ public final class BenchmarkMain {
 
   /** Runs the given phases. Exits with status 2 for invalid arguments. */
   public static void main(String[] args) {
+    Await.pollEvenly();
     BenchmarkOptions options;
     try {
       options = BenchmarkOptions.parse(List.of(args));

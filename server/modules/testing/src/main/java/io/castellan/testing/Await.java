@@ -31,7 +31,14 @@ public final class Await {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
   private static final int PATIENCE = Integer.getInteger("castellan.patience", 1);
 
+  private static volatile long maxBackoffNanos = MAX_PAUSE_NANOS;
+
   private Await() {}
+
+  /** Keeps the pauses short during long waits too, for a JVM that measures how long they take. */
+  public static void pollEvenly() {
+    maxBackoffNanos = TimeUnit.MILLISECONDS.toNanos(5);
+  }
 
   /** Returns a timeout for a wait that does not go through this class, which scales its own. */
   public static Duration scaledTimeout(int seconds) {
@@ -109,8 +116,9 @@ public final class Await {
             failure);
       }
       // A long wait or an expensive condition must leave the CPU to what it is waiting for.
+      long backoffNanos = Math.min(waitedNanos / 50, maxBackoffNanos);
       long pauseNanos =
-          Math.max(waitedNanos / 50, 4 * (THREADS.getCurrentThreadCpuTime() - startCpuNanos));
+          Math.max(backoffNanos, 4 * (THREADS.getCurrentThreadCpuTime() - startCpuNanos));
       LockSupport.parkNanos(Math.max(MIN_PAUSE_NANOS, Math.min(pauseNanos, MAX_PAUSE_NANOS)));
     }
   }
