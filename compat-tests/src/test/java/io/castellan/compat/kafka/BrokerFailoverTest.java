@@ -7,6 +7,7 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Kills brokers at random while producers write, and checks that no acknowledged record is lost.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 class BrokerFailoverTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int KILLS =

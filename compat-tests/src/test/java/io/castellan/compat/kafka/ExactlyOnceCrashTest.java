@@ -10,6 +10,7 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * read_committed consumers must see every record exactly once and in order.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealTimers
 class ExactlyOnceCrashTest {
   /**
    * The number of faults to inject. With {@code castellan.matrix=full}, each kind of fault is

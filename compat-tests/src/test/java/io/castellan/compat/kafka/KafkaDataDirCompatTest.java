@@ -18,6 +18,7 @@ import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,6 +72,7 @@ class KafkaDataDirCompatTest {
    * despite partial writes, and must have every acknowledged record.
    */
   @Test
+  @RealTimers
   void castellanAndApacheTakeOverEachOthersDataDirs(@TempDir Path directory) throws Exception {
     String written = takeTurn(SingleBrokerClusterProcesses::apache, directory, "", Exit.STOP);
     written = takeTurn(SingleBrokerClusterProcesses::castellan, directory, written, Exit.STOP);
