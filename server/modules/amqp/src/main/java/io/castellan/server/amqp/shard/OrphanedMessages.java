@@ -54,7 +54,6 @@ final class OrphanedMessages {
 
   private long checkedVersion = Definitions.UNKNOWN;
   private boolean syncing;
-  private boolean naming;
 
   OrphanedMessages(
       ShardId shard,
@@ -94,8 +93,9 @@ final class OrphanedMessages {
 
   /** Makes sure that the log names a queue in service that has messages. */
   void name(long id) {
-    Queue queue = naming && store.name(id) == null ? definition(id) : null;
-    if (queue != null) {
+    Queue queue = !shard.isLocal() && store.name(id) == null ? definition(id) : null;
+    // Deletions leave no records while a member runs release 0.3.
+    if (queue != null && host.definitions().level() >= FormatLevel.TAGGED) {
       store.named(id, nameOf(queue));
       committer.writer().named(id, nameOf(queue));
     }
@@ -122,8 +122,6 @@ final class OrphanedMessages {
       return;
     }
     checkedVersion = definitions.version();
-    // Deletions leave no records while a member runs release 0.3.
-    naming = !shard.isLocal() && definitions.level() >= FormatLevel.TAGGED;
     List<Long> absent = new ArrayList<>();
     for (long id : store.queues()) {
       if (definition(id) == null) {
