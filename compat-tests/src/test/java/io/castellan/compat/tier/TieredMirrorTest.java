@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullMatrix
 @ExtendWith(ProcessLeakCheck.class)
 class TieredMirrorTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final List<TopicPartition> PARTITIONS =
       List.of(new TopicPartition("t", 0), new TopicPartition("t", 1));
   private static final int START = 5;
