@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import java.io.File;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -35,9 +36,11 @@ public final class JavaCommandBuilder {
                 "-XX:MetaspaceSize=128m",
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:-BytecodeVerificationRemote"));
-    // CI gives the tests' own JVM this option where the kernel supports it.
+    // Maven gives the tests' own JVM this option. If the kernel refuses it, each JVM would warn.
+    var vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
         .filter("-XX:+UseTransparentHugePages"::equals)
+        .filter(option -> vm.getVMOption("UseTransparentHugePages").getValue().equals("true"))
         .forEach(options::add);
     return List.copyOf(options);
   }
@@ -54,7 +57,7 @@ public final class JavaCommandBuilder {
     command.add(JAVA);
     command.addAll(flags);
     if (flags.containsAll(LIGHTWEIGHT_OPTIONS)) {
-      command.addAll(ClassArchives.flags(entries, mainClass, arguments));
+      command.addAll(ClassArchives.flags(entries));
     }
     command.add("-cp");
     command.add(entries);
