@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 
 /**
  * A discrete-event simulation in virtual time. Events due in the same millisecond run in an order
@@ -19,7 +20,7 @@ public final class DiscreteEventSimulation {
   private final Random random;
   private final PriorityQueue<Event> events = new PriorityQueue<>();
   private final List<SimulationInvariant> invariants = new ArrayList<>();
-  private final Deque<String> trace = new ArrayDeque<>();
+  private final Deque<Line> trace = new ArrayDeque<>();
   private long nowMs;
   private long eventCount;
 
@@ -28,6 +29,8 @@ public final class DiscreteEventSimulation {
     this.seed = seed;
     this.random = new Random(seed);
   }
+
+  private record Line(long atMs, String start, Object value) {}
 
   private record Event(long atMs, int order, long number, Runnable action)
       implements Comparable<Event> {
@@ -74,10 +77,15 @@ public final class DiscreteEventSimulation {
 
   /** Adds a line to the trace that is printed on failure. */
   public void trace(String line) {
+    trace(line, "");
+  }
+
+  /** Adds a line that ends with an immutable value, which is formatted only on failure. */
+  public void trace(String start, Object value) {
     if (trace.size() == TRACE_LINES) {
       trace.removeFirst();
     }
-    trace.addLast(nowMs + " " + line);
+    trace.addLast(new Line(nowMs, start, value));
   }
 
   /** Runs events for a duration of virtual time. */
@@ -126,7 +134,9 @@ public final class DiscreteEventSimulation {
             + " ms: "
             + cause.getMessage()
             + "\n"
-            + String.join("\n", trace),
+            + trace.stream()
+                .map(line -> line.atMs + " " + line.start + line.value)
+                .collect(Collectors.joining("\n")),
         cause);
   }
 }

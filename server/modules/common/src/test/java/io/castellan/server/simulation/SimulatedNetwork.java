@@ -67,7 +67,7 @@ public final class SimulatedNetwork<M> {
   public void send(int from, int to, M message) {
     Link link = new Link(from, to);
     if (disconnected.contains(link) || simulation.chance(faults.lossProbability())) {
-      simulation.trace(from + " -> " + to + " lost " + message);
+      simulation.trace(from + " -> " + to + " lost ", message);
       return;
     }
     scheduleDelivery(link, message);
@@ -90,7 +90,7 @@ public final class SimulatedNetwork<M> {
         arrivalMs - simulation.nowMs(),
         () -> {
           if (generation == generations.getOrDefault(link, 0)) {
-            simulation.trace(link.from + " -> " + link.to + " " + message);
+            simulation.trace(link.from + " -> " + link.to + " ", message);
             receiver.onMessage(link.from, link.to, message);
           }
         });

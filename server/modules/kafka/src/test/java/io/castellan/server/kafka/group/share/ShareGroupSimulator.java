@@ -71,6 +71,9 @@ final class ShareGroupSimulator {
    */
   private boolean corrupted;
 
+  private List<Object> replayedInput = List.of();
+  private List<Object> replayedTables = List.of();
+
   private GroupCoordinatorShard shard;
 
   ShareGroupSimulator(long seed) {
@@ -300,7 +303,13 @@ final class ShareGroupSimulator {
   /** Checks that replaying the log yields the coordinator's current state. */
   private void checkReplay() {
     if (appends.isEmpty() && !logMayDiverge && !corrupted) {
-      assertEquals(tables(shard), tables(replayed(new CoordinatorResult())));
+      // Most steps change nothing that a replay reads.
+      List<Object> input = List.of(List.copyOf(log.values()), image);
+      if (!input.equals(replayedInput)) {
+        replayedInput = input;
+        replayedTables = tables(replayed(new CoordinatorResult()));
+      }
+      assertEquals(tables(shard), replayedTables);
     }
   }
 
