@@ -95,7 +95,7 @@
     <excludedGroups>slow</excludedGroups>
     <!-- The leak detector tracks every buffer, but records only where it was allocated: a stack trace for each use is slow. -->
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0</surefire.argLine>
-    <!-- Options that depend on the machine; see .ci/run. -->
+    <!-- Options that depend on the machine; see the profile huge-pages. -->
     <surefire.hostArgs/>
     <!-- The number of test JVMs. -->
     <forkCount>2</forkCount>
@@ -931,6 +931,18 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- The tests start hundreds of JVMs, and page faults are expensive on a virtual machine. -->
+    <profile>
+      <id>huge-pages</id>
+      <activation>
+        <file>
+          <exists>/sys/kernel/mm/transparent_hugepage/enabled</exists>
+        </file>
+      </activation>
+      <properties>
+        <surefire.hostArgs>-XX:+UseTransparentHugePages</surefire.hostArgs>
+      </properties>
     </profile>
     <!-- A test that -Dtest names runs even if it is slow. -->
     <profile>

@@ -24,6 +24,11 @@
     <module>console</module>
   </modules>
 
+  <properties>
+    <!-- Also in CI, because two of these modules are tested at a time. -->
+    <forkCount>2</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.castellan</groupId>

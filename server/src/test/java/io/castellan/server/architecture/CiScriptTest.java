@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 class CiScriptTest {
   private static final String GOAL =
-      "echo '[INFO] --- surefire:3.5.4:test (default-test) @ castellan-kafka ---'\n";
+      "echo '[INFO] --- surefire:3.5.4:test (default-test) @ castellan-server ---'\n";
 
   @TempDir Path root;
 
@@ -32,7 +32,7 @@ class CiScriptTest {
   @Test
   void passesWithTheCostOfPhasesAndClasses() throws Exception {
     assertEquals(0, run(GOAL + "echo 9000 4000 2000 SomeTest >>target/ci/classes"));
-    assertOutput(".* tests: kafka\n.* 7 +4 +2  SomeTest\n.*PASSED\n");
+    assertOutput(".* server: tests and packages\n.* 7 +4 +2  SomeTest\n.*PASSED\n");
   }
 
   @Test
