@@ -62,11 +62,11 @@ jobs:
           key: downloads-${{ hashFiles('.ci/install') }}-${{ hashFiles('**/pom.xml', '**/*.jars') }}
           restore-keys: downloads-${{ hashFiles('.ci/install') }}-
       - if: matrix.part == 'ci'
-        run: .ci/run
+        run: exec .ci/run
       - if: matrix.part != 'ci'
         run: |
           .ci/install full-matrix
-          .ci/run -Pfull-matrix -Dcastellan.part=${{ matrix.part }}/${{ strategy.job-total }}
+          exec .ci/run -Pfull-matrix -Dcastellan.part=${{ matrix.part }}/${{ strategy.job-total }}
       - name: Show the cost
         if: always()
         run: test ! -f target/ci/report.txt || sed 's/^/    /' target/ci/report.txt >>"$GITHUB_STEP_SUMMARY"
