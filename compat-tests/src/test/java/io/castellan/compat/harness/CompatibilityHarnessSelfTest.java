@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -182,5 +183,15 @@ class CompatibilityHarnessSelfTest {
     assertTrue(usage.cpu().compareTo(Duration.ofMillis(100)) > 0, usage::toString);
     assertTrue(usage.residentBytes() > 10 << 20, usage::toString);
     assertTrue(ProcessResourceUsage.proportionalBytes(ProcessHandle.current()) > 10 << 20);
+  }
+
+  @Test
+  void cleaningUpInCiKeepsOnlyTheServersLogs(@TempDir Path root) throws Exception {
+    Path data = Files.createDirectories(root.resolve("broker/data"));
+    Files.createFile(data.resolve("0.log"));
+    Path log = Files.createFile(data.resolveSibling("server.log"));
+    TempServerDirectories.deleteAllButLogs(root);
+    assertTrue(Files.exists(log));
+    assertTrue(Files.notExists(data));
   }
 }

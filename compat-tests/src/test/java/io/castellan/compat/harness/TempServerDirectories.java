@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
@@ -7,12 +8,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A temporary directory with one subdirectory per server, deleted on close unless the {@code
- * castellan.keep} system property is set.
+ * castellan.keep} system property is set. In CI the servers' logs stay, to be uploaded after a
+ * failure.
  */
 public final class TempServerDirectories implements AutoCloseable {
   private final Path root;
@@ -51,9 +55,24 @@ public final class TempServerDirectories implements AutoCloseable {
       return;
     }
     try {
-      delete(root);
+      if (System.getenv("CI") == null) {
+        delete(root);
+      } else {
+        deleteAllButLogs(root);
+      }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  static void deleteAllButLogs(Path directory) throws IOException {
+    try (Stream<Path> paths = Files.walk(directory)) {
+      // Deleting fails for the directories that hold a log.
+      paths
+          .filter(path -> !path.endsWith("server.log"))
+          .sorted(Comparator.reverseOrder())
+          .map(Path::toFile)
+          .forEach(File::delete);
     }
   }
 
