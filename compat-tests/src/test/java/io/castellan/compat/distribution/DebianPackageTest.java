@@ -158,7 +158,7 @@ class DebianPackageTest {
     List<Path> packages =
         UnpackedReleaseArchive.list(
             CastellanProcessLauncher.home().resolve("server/target"), "castellan_*.deb");
-    assumeTrue(!packages.isEmpty(), "there is no package; mvn verify builds it");
+    ThirdParty.require(!packages.isEmpty(), "there is no package; mvn verify builds it");
     ThirdParty.require(
         Files.isExecutable(Path.of("/usr/bin/dpkg-deb")), "dpkg-deb is not installed");
     return packages.stream()

@@ -2,12 +2,12 @@ package io.castellan.compat.distribution;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -41,13 +41,13 @@ final class UnpackedReleaseArchive implements AutoCloseable {
   private final Path home;
 
   /**
-   * Unpacks the release archive into a subdirectory of the given directory. Skips the test if the
-   * archive has not been built.
+   * Unpacks the release archive into a subdirectory of the given directory. Skips or fails the test
+   * if the archive has not been built.
    */
   UnpackedReleaseArchive(Path directory) throws Exception {
     Path target = CastellanProcessLauncher.home().resolve("server/target");
     List<Path> archives = list(target, "castellan-*.tar.gz");
-    assumeTrue(!archives.isEmpty(), "there is no release archive; mvn verify builds it");
+    ThirdParty.require(!archives.isEmpty(), "there is no release archive; mvn verify builds it");
     Path archive =
         archives.stream().max(Comparator.comparing(file -> file.toFile().lastModified())).get();
     scratch = directory.toRealPath();

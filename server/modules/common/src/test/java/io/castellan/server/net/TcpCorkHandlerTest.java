@@ -2,8 +2,8 @@ package io.castellan.server.net;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.castellan.testing.ThirdParty;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -34,7 +34,7 @@ class TcpCorkHandlerTest {
 
   @Test
   void enablesTcpCorkOnlyWhileSendingFileData(@TempDir Path directory) throws Exception {
-    assumeTrue(Epoll.isAvailable());
+    ThirdParty.require(Epoll.isAvailable(), "Netty's epoll library does not load");
     Path file = Files.writeString(directory.resolve("records"), "records");
     try (NettyTransport transport = NettyTransport.open("cork", 1);
         ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
