@@ -63,7 +63,9 @@ class BackupTest {
         expect(backup, 0, "is complete");
         load.awaitMore();
         Set<CopyLoad.Entry> visible = CopyLoad.read(cluster.bootstrap(), ORDERS);
+        load.speedUp();
         expect(backup, 0, "Backup 2 of");
+        load.awaitMore();
         fresh.startAll(KraftServer.CASTELLAN);
         fresh.everyBroker().awaitBrokers(newBrokers);
         for (int i = 0; i < 5; i++) {

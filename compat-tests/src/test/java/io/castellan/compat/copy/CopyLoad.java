@@ -167,9 +167,14 @@ final class CopyLoad implements AutoCloseable {
         .collect(Collectors.toSet());
   }
 
+  /** Shortens the pauses until the next {@link #awaitMore} returns. */
+  void speedUp() {
+    pauseMs = FAST_PAUSE_MS;
+  }
+
   void awaitMore() throws Exception {
     int before = committed.size();
-    pauseMs = FAST_PAUSE_MS;
+    speedUp();
     Await.until(
         "more records",
         TIMEOUT,

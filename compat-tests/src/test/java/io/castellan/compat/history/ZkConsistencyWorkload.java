@@ -5,6 +5,7 @@ import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.ReconnectingZkSession;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>The clients run at full speed while the test waits for progress, and for some writes after
  * that, when it injects its next fault. Then they slow down, to leave the CPU to servers that are
- * starting.
+ * starting, except in the full matrix.
  */
 public final class ZkConsistencyWorkload implements AutoCloseable {
   /** The parent of all znodes that the clients use. */
@@ -29,7 +30,8 @@ public final class ZkConsistencyWorkload implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int EXTRA_FAST_WRITES = 200;
-  private static final long SLOW_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long SLOW_PAUSE_NANOS =
+      TimeUnit.MILLISECONDS.toNanos(CompatibilityMatrix.isFull() ? 0 : 20);
 
   private final List<Integer> ports;
   private final long pauseNanos;

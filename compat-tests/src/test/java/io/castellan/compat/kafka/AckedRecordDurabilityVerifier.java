@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The producers run at full speed during {@link #awaitMore} and for a moment after it, so a
  * fault that follows that call hits requests in flight. Otherwise they leave the CPU to the
- * servers.
+ * servers, except in the full matrix.
  */
 public final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration BURST = Duration.ofMillis(300);
-  private static final Duration PAUSE = Duration.ofMillis(200);
+  private static final Duration PAUSE = Duration.ofMillis(CompatibilityMatrix.isFull() ? 0 : 200);
 
   private final String bootstrap;
   private final String topic;

@@ -57,6 +57,7 @@ class KafkaRollingMigrationTest {
             int id = broker.getKey();
             broker.setValue(
                 toCastellan ? cluster.startCastellan(id) : cluster.startApache(id, APACHE_RELEASE));
+            producers.awaitMore(RECORDS_PER_STEP);
             cluster.awaitInSync("t", BROKERS, PARTITIONS);
             cluster.awaitInSync("never-written", BROKERS, PARTITIONS);
           }

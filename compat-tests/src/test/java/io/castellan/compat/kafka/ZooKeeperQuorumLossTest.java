@@ -70,7 +70,6 @@ class ZooKeeperQuorumLossTest {
                 new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS);
             VerifyingConsumer reader =
                 new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS)) {
-          producers.throttle(Duration.ofMillis(200));
           producers.awaitMore(100);
           List<Integer> majority = majority(ensemble);
           majority.forEach(ensemble::kill);
@@ -79,6 +78,7 @@ class ZooKeeperQuorumLossTest {
           assertClusterHealthy(cluster, ensemble, "killed");
 
           List<ServerProcess> paused = majority(ensemble).stream().map(ensemble::server).toList();
+          producers.awaitMore(100);
           paused.forEach(ServerProcess::pause);
           awaitRecordsFor(OUTAGE, producers);
           paused.forEach(ServerProcess::resume);
