@@ -113,7 +113,8 @@ class CastellanControllingApacheBrokersTest {
         broker2 = reassignAndRestartBroker(cluster, broker2);
       }
 
-      cluster.deleteTopics("t", "alone");
+      cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic t|alone");
+      List.of("t", "alone").forEach(cluster.everyBroker()::awaitNoTopic);
       assertStoppingBrokerRejectsWritesAfterHandoff(cluster, broker1, broker2);
       castellan.stop();
       zooKeeper.stop();

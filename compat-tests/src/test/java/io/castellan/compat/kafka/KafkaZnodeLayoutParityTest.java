@@ -26,8 +26,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewPartitions;
-import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -144,13 +142,16 @@ class KafkaZnodeLayoutParityTest {
     EveryBroker brokers = EveryBroker.of(cluster.bootstrap());
     brokers.awaitBrokers(2);
     for (String name : List.of("kept", "moved", "gone")) {
-      NewTopic topic = new NewTopic(name, Map.of(0, List.of(0, 1), 1, List.of(1, 0)));
-      admin.createTopics(List.of(topic.configs(Map.of("retention.ms", "3600000")))).all().get();
+      cluster.run(
+          0,
+          ApacheCliTool.TOPICS,
+          "--create --config retention.ms=3600000 --replica-assignment 0:1,1:0 --topic " + name);
     }
-    admin
-        .createPartitions(Map.of("kept", NewPartitions.increaseTo(3, List.of(List.of(1, 0)))))
-        .all()
-        .get();
+    brokers.awaitTopic("kept");
+    cluster.run(
+        0,
+        ApacheCliTool.TOPICS,
+        "--alter --partitions 3 --replica-assignment 0:1,1:0,1:0 --topic kept");
     List.of("kept", "moved", "gone").forEach(brokers::awaitTopic);
     produceAndConsume(cluster.bootstrap());
     for (String entity :

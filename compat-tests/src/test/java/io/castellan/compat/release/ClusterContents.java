@@ -1,11 +1,15 @@
 package io.castellan.compat.release;
 
 import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.TopicTestDataWriter;
 import io.castellan.compat.client.TransactionTestDataWriter;
+import io.castellan.compat.harness.ApacheCliToolRunner;
+import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CliToolResult;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
 import java.time.Duration;
@@ -114,6 +118,24 @@ final class ClusterContents {
         Stream.concat(Stream.of(bootstrap, "" + RECORDS_PER_TOPIC), recordTopics.stream())
             .toArray(String[]::new));
     TransactionTestDataWriter.main(new String[] {bootstrap, TRANSACTIONS, name, "1"});
+    awaitMarker(name);
+  }
+
+  /** Adds transactions of version 1, which the test's own client writes only in ZooKeeper mode. */
+  void writeOldTransactions(String name) {
+    try (var client = ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+      CliToolResult result =
+          client.run(
+              TransactionTestDataWriter.class.getName(),
+              List.of(bootstrap, TRANSACTIONS, name, "1"),
+              List.of(),
+              false);
+      assertEquals(0, result.exitCode(), result::toString);
+    }
+    awaitMarker(name);
+  }
+
+  private void awaitMarker(String name) {
     Await.strictly(
         "the transaction's marker",
         () -> transactions().stream().anyMatch(line -> line.endsWith(name + "-committed")));

@@ -35,6 +35,9 @@ class ReleaseUpgradeAndRollbackTest {
     try (SingleNode node = new SingleNode(directory, layout)) {
       node.create(release);
       node.write("before");
+      if (layout == Layout.KRAFT) {
+        node.kafka.writeOldTransactions("old");
+      }
       List<String> before = node.read();
       node.stop(killed);
 

@@ -76,7 +76,7 @@ class ZkRollingMigrationTest {
         assertEquals(0, load.expirations());
         assertEquals(registration, registration(ensemble), "the broker kept its ZooKeeper session");
         read(bootstrap);
-        broker.kill();
+        broker.stop();
       }
     }
   }
