@@ -27,6 +27,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -176,6 +177,7 @@ class AmqpServerTest {
       Await.strictly("the alarm", () -> broker.blockedReason() != null);
       channel.basicPublish("", "alarm", PERSISTENT, numbered(2, 4));
       assertEquals("low on disk", notices.poll(60, TimeUnit.SECONDS));
+      assertThrows(TimeoutException.class, () -> channel.waitForConfirms(500));
 
       Channel draining = consumer.createChannel();
       assertEquals(1, number(draining.basicGet("alarm", true).getBody()));

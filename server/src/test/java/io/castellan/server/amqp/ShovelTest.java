@@ -12,6 +12,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -193,6 +195,7 @@ class ShovelTest {
   }
 
   @Test
+  @RealTimers
   void waitsForABlockedDestinationWithOneBatch() throws Exception {
     start(1, Map.of());
     channel.queueDeclare("a", true, false, false, IMPATIENT);
@@ -206,8 +209,8 @@ class ShovelTest {
 
     set(api, "'src-uri':'%s','dest-uri':'%1$s',".formatted(uri) + A_TO_B);
     awaitStatus("blocked_status", "blocked");
-    long since = System.nanoTime();
-    Await.strictly("three heartbeats", () -> System.nanoTime() - since > 3_000_000_000L);
+    // Sleep for three heartbeats.
+    TimeUnit.SECONDS.sleep(3);
     assertTrue(status().path("pending").asInt(99) <= 4, status().toString());
     api.expect(204, "DELETE", "node/alarms/disk", "");
 
@@ -344,7 +347,7 @@ class ShovelTest {
     try {
       Await.strictly(
           field + " to have " + text, () -> status().path(field).asText().contains(text));
-    } catch (AssertionError e) {
+    } catch (IllegalStateException e) {
       throw new AssertionError(e.getMessage() + " in " + status(), e);
     }
   }

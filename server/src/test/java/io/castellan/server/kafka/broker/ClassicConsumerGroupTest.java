@@ -125,7 +125,7 @@ class ClassicConsumerGroupTest {
     Map<String, String> staticConfig =
         Map.of(
             "group.instance.id", "silent",
-            "session.timeout.ms", "800",
+            "session.timeout.ms", "3000",
             "heartbeat.interval.ms", "200");
     try (TestConsumer survivor = new TestConsumer("vanish", "vanish", Map.of())) {
       try (TestConsumer departing = new TestConsumer("vanish", "vanish", staticConfig)) {

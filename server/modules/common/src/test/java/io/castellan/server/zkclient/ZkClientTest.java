@@ -13,6 +13,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
@@ -193,6 +194,7 @@ final class ZkClientTest {
     create(client, "/e", CreateMode.EPHEMERAL);
     long session = client.sessionId();
     server.restart();
+    awaitReconnect(client);
     assertTrue(call(done -> client.exists("/e", false, done::accept)).isOk());
     assertEquals(session, client.sessionId());
   }
@@ -230,12 +232,13 @@ final class ZkClientTest {
   }
 
   @Test
+  @RealTimers
   void keepsIdleSessionAlive() throws Exception {
-    try (ZkClient brief = open("", 600)) {
+    try (ZkClient brief = open("", 2000)) {
       create(brief, "/brief", CreateMode.EPHEMERAL);
       long session = brief.sessionId();
-      // Sleep for several session timeouts.
-      TimeUnit.SECONDS.sleep(2);
+      // Sleep for two session timeouts.
+      TimeUnit.SECONDS.sleep(4);
       assertEquals(session, brief.sessionId());
       assertTrue(call(done -> client.exists("/brief", false, done::accept)).isOk());
     }
@@ -246,6 +249,7 @@ final class ZkClientTest {
   /** A pause of the client's own process must not be mistaken for an unresponsive server. */
   @Test
   @Tag("slow")
+  @RealTimers
   void clientStaysConnectedAfterLongPauseOfItsEventLoop() throws Exception {
     recorder.next("CONNECTED");
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());
@@ -275,6 +279,7 @@ final class ZkClientTest {
       assertEquals(
           KeeperError.NO_AUTH, call(done -> client.getData("/own", false, done::accept)).error());
       server.dropConnections();
+      awaitReconnect(ann);
       assertTrue(call(done -> ann.getData("/own", false, done::accept)).isOk());
     }
   }
@@ -296,6 +301,7 @@ final class ZkClientTest {
       assertTrue(call(done -> ann.exists("/", false, done::accept)).isOk());
       login.remainingFailures.set(2);
       server.dropConnections();
+      awaitReconnect(ann);
       assertTrue(call(done -> ann.exists("/", false, done::accept)).isOk());
       assertEquals(0, login.remainingFailures.get());
     }
@@ -419,17 +425,19 @@ final class ZkClientTest {
     return response.get(10, TimeUnit.SECONDS);
   }
 
-  /** Runs an operation and returns its result, retrying on connection loss. */
   private static ZkOperationResult<?> call(Consumer<Consumer<ZkOperationResult<?>>> operation)
       throws Exception {
-    while (true) {
-      CompletableFuture<ZkOperationResult<?>> response = new CompletableFuture<>();
-      operation.accept(response::complete);
-      ZkOperationResult<?> result = response.get(10, TimeUnit.SECONDS);
-      if (result.error() != KeeperError.CONNECTION_LOSS) {
-        return result;
-      }
-    }
+    CompletableFuture<ZkOperationResult<?>> response = new CompletableFuture<>();
+    operation.accept(response::complete);
+    return response.get(10, TimeUnit.SECONDS);
+  }
+
+  private static void awaitReconnect(ZkClient zkClient) {
+    Await.strictly(
+        "a connection",
+        () ->
+            call(done -> zkClient.exists("/", false, done::accept)).error()
+                != KeeperError.CONNECTION_LOSS);
   }
 
   private static byte[] bytes(String text) {

@@ -30,6 +30,7 @@ import java.util.Random;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -171,6 +172,7 @@ class AmqpBrokerTest {
       Await.strictly("the alarm", () -> cluster.server(1).broker().blockedReason() != null);
       publisher.basicPublish("", "blocked", null, BODY);
       assertEquals("low on memory", notices.poll(60, SECONDS));
+      assertThrows(TimeoutException.class, () -> publisher.waitForConfirms(500));
       assertNull(reader.basicGet("blocked", true));
     } finally {
       alarms.forceMemory(false);
