@@ -56,6 +56,9 @@ public final class LogMaintenanceScheduler {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogMaintenanceScheduler.class);
 
+  /** How long after the first retention check a large cluster's controller may still be working. */
+  private static final long ASSIGNMENT_WAIT_MS = 60_000;
+
   /**
    * The maximum number of logs whose crash recovery checkpoint is written in one task. The limit
    * keeps the lane from being blocked for more than a few milliseconds.
@@ -116,7 +119,9 @@ public final class LogMaintenanceScheduler {
     lane.execute(
         () -> {
           schedulePeriodic(
-              config.initialDelayMs(), config.retentionCheckMs(), this::applyRetention);
+              config.initialDelayMs(),
+              config.retentionCheckMs(),
+              () -> applyRetention(config.retentionCheckMs()));
           schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::shrinkIsrs);
           schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::purgeDelayedFetches);
           schedulePeriodic(config.flushCheckMs(), config.flushCheckMs(), this::flushDue);
@@ -190,12 +195,12 @@ public final class LogMaintenanceScheduler {
     }
   }
 
-  private void applyRetention() {
+  private void applyRetention(long intervalMs) {
     for (StorageLane owner : responsiveLanes()) {
       owner
           .lane()
           .executeOnLaneThread(
-              () -> owner.all().forEach(entry -> applyRetention(entry.partition())));
+              () -> owner.all().forEach(entry -> applyRetention(entry.partition(), intervalMs)));
     }
   }
 
@@ -203,7 +208,7 @@ public final class LogMaintenanceScheduler {
    * Applies retention to a partition. Nothing is deleted while the topic config is unknown, because
    * the broker's default retention may be shorter than the topic's.
    */
-  static void applyRetention(Partition partition) {
+  static void applyRetention(Partition partition, long intervalMs) {
     // Restore externally deleted files in a separate step from retention. Restoring can fail on a
     // full disk, and that failure must not keep retention from freeing space.
     partition.runMaintenance(PartitionLog::checkOpenFiles);
@@ -212,8 +217,7 @@ public final class LogMaintenanceScheduler {
           if (partition.isConfigured()) {
             log.applyRetention(partition.lane().clock().wallClockMs());
             partition.dataLossHandler().restoreTopicId(log);
-          } else if (partition.countUnassignedCheck() == 2) {
-            // At the first check after startup, a large cluster's controller may still be working.
+          } else if (partition.countUnassignedCheck() == 2 + ASSIGNMENT_WAIT_MS / intervalMs) {
             partition
                 .logger()
                 .log(

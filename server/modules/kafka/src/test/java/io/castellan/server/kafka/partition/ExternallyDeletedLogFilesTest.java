@@ -263,6 +263,10 @@ class ExternallyDeletedLogFilesTest {
   }
 
   private static void applyRetentionToAllLogs(ReplicaManagerFixture broker) {
+    applyRetentionToAllLogs(broker, 300_000);
+  }
+
+  private static void applyRetentionToAllLogs(ReplicaManagerFixture broker, long intervalMs) {
     for (StorageLane owner : broker.logManager.storageLanes()) {
       ReplicaManagerFixture.await(
           CompletableFuture.runAsync(
@@ -270,7 +274,9 @@ class ExternallyDeletedLogFilesTest {
                   owner
                       .all()
                       .forEach(
-                          hosted -> LogMaintenanceScheduler.applyRetention(hosted.partition())),
+                          hosted ->
+                              LogMaintenanceScheduler.applyRetention(
+                                  hosted.partition(), intervalMs)),
               owner.lane()));
     }
   }
@@ -288,8 +294,23 @@ class ExternallyDeletedLogFilesTest {
       broker.becomeLeader(PARTITION, 2);
       assertEquals("abcde", String.join("", broker.values(PARTITION)));
       broker.onLaneOf(
-          PARTITION, () -> LogMaintenanceScheduler.applyRetention(broker.hosted(PARTITION)));
+          PARTITION,
+          () -> LogMaintenanceScheduler.applyRetention(broker.hosted(PARTITION), 300_000));
       assertEquals(List.of(), broker.values(PARTITION));
+    }
+  }
+
+  @Test
+  void frequentRetentionChecksGiveTheControllerAMinute() {
+    fill();
+    try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
+        ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+      for (int second = 0; second <= 60; second++) {
+        applyRetentionToAllLogs(broker, 1000);
+      }
+      assertEquals(List.of(), lines.containing("No controller has assigned this log"));
+      applyRetentionToAllLogs(broker, 1000);
+      lines.assertOne("WARN No controller has assigned this log", "partition=one-0");
     }
   }
 
