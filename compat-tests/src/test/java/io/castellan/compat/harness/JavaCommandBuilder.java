@@ -35,6 +35,8 @@ public final class JavaCommandBuilder {
                 // Loading classes would otherwise cause full collections.
                 "-XX:MetaspaceSize=128m",
                 "-XX:+UnlockDiagnosticVMOptions",
+                // Mapping a class archive at a random address rewrites every pointer in it.
+                "-XX:ArchiveRelocationMode=0",
                 "-XX:-BytecodeVerificationRemote"));
     // Maven gives the tests' own JVM this option. If the kernel refuses it, each JVM would warn.
     var vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
