@@ -12,6 +12,11 @@
   <artifactId>castellan-amqp-protocol</artifactId>
   <name>Castellan: AMQP 0-9-1 wire protocol</name>
 
+  <properties>
+    <!-- Its tests are short, and run beside another module's. -->
+    <forkCount>1</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.netty</groupId>

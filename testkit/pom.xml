@@ -14,6 +14,11 @@
   <description>Embedded Kafka, ZooKeeper and AMQP servers for tests.</description>
 
   <!-- A project that uses the test kit inherits none of these: each is optional, provided or for tests. -->
+  <properties>
+    <!-- Its tests are short, and run beside another module's. -->
+    <forkCount>1</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.castellan</groupId>

@@ -12,6 +12,11 @@
   <artifactId>castellan-zk-protocol</artifactId>
   <name>Castellan: ZooKeeper wire protocol and file formats</name>
 
+  <properties>
+    <!-- Its tests are short, and run beside another module's. -->
+    <forkCount>1</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.netty</groupId>

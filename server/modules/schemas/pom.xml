@@ -12,6 +12,11 @@
   <artifactId>castellan-schemas</artifactId>
   <name>Castellan: schemas and their registry</name>
 
+  <properties>
+    <!-- Its tests are short, and run beside another module's. -->
+    <forkCount>1</forkCount>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.castellan</groupId>
