@@ -119,6 +119,7 @@ class ClassicConsumerGroupTest {
   }
 
   @Test
+  @Tag("slow")
   void reassignsPartitionsAfterSessionTimeout() throws Exception {
     createTopicWithRecords("vanish", 2, 0);
     // A static member sends no LeaveGroup request, so only the session timeout removes it.

@@ -233,6 +233,7 @@ final class ZkClientTest {
 
   @Test
   @RealTimers
+  @Tag("slow")
   void keepsIdleSessionAlive() throws Exception {
     try (ZkClient brief = open("", 2000)) {
       create(brief, "/brief", CreateMode.EPHEMERAL);
