@@ -28,6 +28,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -194,8 +195,7 @@ final class ZkClientTest {
     create(client, "/e", CreateMode.EPHEMERAL);
     long session = client.sessionId();
     server.restart();
-    awaitReconnect(client);
-    assertTrue(call(done -> client.exists("/e", false, done::accept)).isOk());
+    assertTrue(callAfterDisconnect(done -> client.exists("/e", false, done::accept)).isOk());
     assertEquals(session, client.sessionId());
   }
 
@@ -238,8 +238,8 @@ final class ZkClientTest {
     try (ZkClient brief = open("", 2000)) {
       create(brief, "/brief", CreateMode.EPHEMERAL);
       long session = brief.sessionId();
-      // Sleep for two session timeouts.
-      TimeUnit.SECONDS.sleep(4);
+      // Sleep for several session timeouts.
+      TimeUnit.SECONDS.sleep(7);
       assertEquals(session, brief.sessionId());
       assertTrue(call(done -> client.exists("/brief", false, done::accept)).isOk());
     }
@@ -280,8 +280,7 @@ final class ZkClientTest {
       assertEquals(
           KeeperError.NO_AUTH, call(done -> client.getData("/own", false, done::accept)).error());
       server.dropConnections();
-      awaitReconnect(ann);
-      assertTrue(call(done -> ann.getData("/own", false, done::accept)).isOk());
+      assertTrue(callAfterDisconnect(done -> ann.getData("/own", false, done::accept)).isOk());
     }
   }
 
@@ -302,8 +301,7 @@ final class ZkClientTest {
       assertTrue(call(done -> ann.exists("/", false, done::accept)).isOk());
       login.remainingFailures.set(2);
       server.dropConnections();
-      awaitReconnect(ann);
-      assertTrue(call(done -> ann.exists("/", false, done::accept)).isOk());
+      assertTrue(callAfterDisconnect(done -> ann.exists("/", false, done::accept)).isOk());
       assertEquals(0, login.remainingFailures.get());
     }
   }
@@ -433,12 +431,18 @@ final class ZkClientTest {
     return response.get(10, TimeUnit.SECONDS);
   }
 
-  private static void awaitReconnect(ZkClient zkClient) {
+  /** Repeats an operation until it is the first request of a new connection. */
+  private static ZkOperationResult<?> callAfterDisconnect(
+      Consumer<Consumer<ZkOperationResult<?>>> operation) {
+    AtomicReference<ZkOperationResult<?>> result = new AtomicReference<>();
     Await.strictly(
-        "a connection",
-        () ->
-            call(done -> zkClient.exists("/", false, done::accept)).error()
-                != KeeperError.CONNECTION_LOSS);
+        "a new connection",
+        () -> {
+          ZkOperationResult<?> attempt = call(operation);
+          result.set(attempt);
+          return attempt.error() != KeeperError.CONNECTION_LOSS;
+        });
+    return requireNonNull(result.get());
   }
 
   private static byte[] bytes(String text) {
