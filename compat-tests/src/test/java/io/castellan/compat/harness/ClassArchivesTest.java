@@ -4,72 +4,51 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.jar.JarEntry;
-import java.util.jar.JarOutputStream;
-import java.util.logging.Logger;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A JVM ignores an unusable archive, which would only make the other tests slow. */
 class ClassArchivesTest {
-  @TempDir Path directory;
-
-  @BeforeEach
-  void writeJar() throws IOException {
-    try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar()))) {
-      for (Class<?> program : List.of(EmptyProgram.class, LargerProgram.class)) {
-        String file = program.getName().replace('.', '/') + ".class";
-        out.putNextEntry(new JarEntry(file));
-        Files.copy(TestResourceLocator.classes().resolve(file), out);
-      }
-    }
-  }
-
   @Test
-  void aProgramThatStartsOftenGetsAnArchiveUntilItsJarChanges() throws Exception {
+  void aProgramThatStartsOftenGetsAnArchiveUntilItsJarChanges(@TempDir Path directory)
+      throws Exception {
+    Path jar = directory.resolve("program.jar");
+    String file = EmptyProgram.class.getName().replace('.', '/') + ".class";
+    assertEquals(
+        0,
+        ToolProvider.findFirst("jar")
+            .orElseThrow()
+            .run(
+                System.out,
+                System.err,
+                "cf",
+                jar.toString(),
+                "-C",
+                TestResourceLocator.classes().toString(),
+                file));
     for (int build = 1; build <= 2; build++) {
-      Files.setLastModifiedTime(jar(), FileTime.fromMillis(build * 60_000L));
-      assertArchivedAfter(ClassArchives.STARTS_BEFORE_DUMP.get(0), EmptyProgram.class);
+      Files.setLastModifiedTime(jar, FileTime.fromMillis(build * 60_000L));
+      for (int start = 0; start < ClassArchives.STARTS_BEFORE_DUMP; start++) {
+        assertFalse(runsFromArchive(jar));
+      }
+      ClassArchives.dumpDueArchives();
+      assertTrue(runsFromArchive(jar));
     }
   }
 
-  @Test
-  void aLaterArchiveAddsTheClassesOfLaterRuns() throws Exception {
-    int first = ClassArchives.STARTS_BEFORE_DUMP.get(0);
-    assertArchivedAfter(first, EmptyProgram.class);
-    for (int start = first + 2; start < ClassArchives.STARTS_BEFORE_DUMP.get(1); start++) {
-      assertTrue(runsFromArchive(EmptyProgram.class));
-    }
-    assertArchivedAfter(1, LargerProgram.class);
-    assertTrue(runsFromArchive(EmptyProgram.class));
-  }
-
-  private void assertArchivedAfter(int starts, Class<?> program) throws Exception {
-    for (int start = 0; start < starts; start++) {
-      assertFalse(runsFromArchive(program));
-    }
-    ClassArchives.dumpDueArchives();
-    assertTrue(runsFromArchive(program));
-  }
-
-  private Path jar() {
-    return directory.resolve("program.jar");
-  }
-
-  private boolean runsFromArchive(Class<?> program) throws Exception {
+  private static boolean runsFromArchive(Path jar) throws Exception {
     List<String> flags = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     flags.add("-Xlog:class+load");
-    String main = program.getName();
+    String main = EmptyProgram.class.getName();
     Process process =
-        new ProcessBuilder(JavaCommandBuilder.command(flags, jar().toString(), main, List.of()))
+        new ProcessBuilder(JavaCommandBuilder.command(flags, jar.toString(), main, List.of()))
             .start();
     String log = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertEquals(0, process.waitFor(), log);
@@ -78,11 +57,5 @@ class ClassArchivesTest {
 
   static final class EmptyProgram {
     public static void main(String[] args) {}
-  }
-
-  static final class LargerProgram {
-    public static void main(String[] args) {
-      Logger.getGlobal().info("Logging loads hundreds of classes");
-    }
   }
 }

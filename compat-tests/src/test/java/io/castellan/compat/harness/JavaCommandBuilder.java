@@ -59,7 +59,7 @@ public final class JavaCommandBuilder {
     command.add(JAVA);
     command.addAll(flags);
     if (flags.containsAll(LIGHTWEIGHT_OPTIONS)) {
-      command.addAll(ClassArchives.flags(entries));
+      command.addAll(ClassArchives.flags(entries, mainClass, arguments));
     }
     command.add("-cp");
     command.add(entries);
