@@ -63,6 +63,13 @@ class CiScriptTest {
   }
 
   @Test
+  void passesIfTheSearchForThreadDumpsFails() throws Exception {
+    script("find", "exit 1");
+    assertEquals(0, run(GOAL));
+    assertOutput(".*PASSED\n");
+  }
+
+  @Test
   void failsIfNoTestRuns() throws Exception {
     assertEquals(1, run("echo '[INFO] Tests run: 0, Failures: 0'"));
     assertOutput(".*FAILED\n.*No test ran\n");
