@@ -13,12 +13,12 @@
   <name>Castellan: the test kit</name>
   <description>Embedded Kafka, ZooKeeper and AMQP servers for tests.</description>
 
-  <!-- A project that uses the test kit inherits none of these: each is optional, provided or for tests. -->
   <properties>
     <!-- Its tests are short, and run beside another module's. -->
     <forkCount>1</forkCount>
   </properties>
 
+  <!-- A project that uses the test kit inherits none of these: each is optional, provided or for tests. -->
   <dependencies>
     <dependency>
       <groupId>io.castellan</groupId>

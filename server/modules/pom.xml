@@ -25,7 +25,7 @@
   </modules>
 
   <properties>
-    <!-- Also in CI, because two of these modules are tested at a time. -->
+    <!-- This overrides the ci profile's count, because two of these modules are tested at a time. -->
     <forkCount>2</forkCount>
   </properties>
 

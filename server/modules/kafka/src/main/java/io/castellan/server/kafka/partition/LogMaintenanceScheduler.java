@@ -218,6 +218,7 @@ public final class LogMaintenanceScheduler {
             log.applyRetention(partition.lane().clock().wallClockMs());
             partition.dataLossHandler().restoreTopicId(log);
           } else if (partition.countUnassignedCheck() == 2 + ASSIGNMENT_WAIT_MS / intervalMs) {
+            // The wait starts at check 1. Warn once, at the first check after it has ended.
             partition
                 .logger()
                 .log(
