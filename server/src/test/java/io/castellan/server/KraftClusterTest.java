@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftMetaProperties;
+import io.castellan.testing.Await;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,8 +125,12 @@ class KraftClusterTest {
         assertEquals(-1, position(after, before.leaderId()));
 
         cluster.start(before.leaderId());
-        QuorumInfo rejoined = admin.describeMetadataQuorum().quorumInfo().get();
-        assertTrue(position(rejoined, before.leaderId()) > before.highWatermark());
+        // A node starts through any controller, perhaps before its own has found the leader.
+        Await.strictly(
+            "the restarted voter has caught up",
+            () ->
+                position(admin.describeMetadataQuorum().quorumInfo().get(), before.leaderId())
+                    > before.highWatermark());
       }
     }
   }
