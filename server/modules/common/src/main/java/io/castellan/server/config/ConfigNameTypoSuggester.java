@@ -18,7 +18,7 @@ public final class ConfigNameTypoSuggester {
     String closest = null;
     for (String name : names) {
       if (Math.abs(name.length() - lowerCase.length()) < bestDistance) {
-        int distance = distance(lowerCase, name.toLowerCase(Locale.ROOT));
+        int distance = distance(lowerCase, name.toLowerCase(Locale.ROOT), bestDistance);
         if (distance < bestDistance) {
           bestDistance = distance;
           closest = name;
@@ -30,9 +30,9 @@ public final class ConfigNameTypoSuggester {
 
   /**
    * Returns the optimal string alignment distance, which counts insertions, deletions,
-   * substitutions and adjacent transpositions.
+   * substitutions and adjacent transpositions, or {@code limit} if that is smaller.
    */
-  static int distance(String a, String b) {
+  private static int distance(String a, String b, int limit) {
     int[] beforeLast = new int[b.length() + 1];
     int[] last = new int[b.length() + 1];
     int[] row = new int[b.length() + 1];
@@ -51,11 +51,16 @@ public final class ConfigNameTypoSuggester {
           row[j] = Math.min(row[j], beforeLast[j - 2] + 1);
         }
       }
+      // Distances never fall along a diagonal, and this one ends in the result.
+      int diagonal = i + b.length() - a.length();
+      if (diagonal >= 0 && row[diagonal] >= limit) {
+        return limit;
+      }
       int[] spare = beforeLast;
       beforeLast = last;
       last = row;
       row = spare;
     }
-    return last[b.length()];
+    return Math.min(limit, last[b.length()]);
   }
 }
