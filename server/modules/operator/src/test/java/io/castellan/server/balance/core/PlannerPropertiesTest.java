@@ -18,6 +18,7 @@ import io.castellan.server.balance.core.ClusterLoad.Share;
 import io.castellan.server.kafkaclient.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -32,6 +33,9 @@ import org.junit.jupiter.api.Timeout;
 /** Tests the planner on seeded clusters whose partitions have sizes and traffic. */
 @Timeout(120)
 class PlannerPropertiesTest {
+  /** The plan for each seed's first cluster, from which several properties start. */
+  private static final Map<ClusterLoad, List<Move>> PLANS = new HashMap<>();
+
   private static void forSeeds(Consumer<Random> property) {
     List<String> failures = new ArrayList<>();
     for (int seed = 0; seed < 100; seed++) {
@@ -52,6 +56,12 @@ class PlannerPropertiesTest {
 
   private static ClusterLoad balanced(ClusterLoad cluster) {
     return cluster.after(balance(cluster));
+  }
+
+  private static ClusterLoad balancedCluster(Random random) {
+    ClusterLoad cluster = cluster(random, 0);
+    return new ClusterLoad(new TreeMap<>(cluster.brokers()), cluster.partitions())
+        .after(PLANS.computeIfAbsent(cluster, RandomClusters::balance));
   }
 
   private static ClusterLoad grown(ClusterLoad cluster) {
@@ -101,7 +111,7 @@ class PlannerPropertiesTest {
   void newBrokerCostsLittleMoreThanItsShare() {
     forSeeds(
         random -> {
-          ClusterLoad grown = grown(balanced(cluster(random, 0)));
+          ClusterLoad grown = grown(balancedCluster(random));
           // The least cost ignores traffic, which may take a swap of two large partitions.
           assertAtMost(
               isCoarse(grown) ? 1.3 : 1.2,
@@ -165,7 +175,7 @@ class PlannerPropertiesTest {
   void smallDiskIsRelieved() {
     forSeeds(
         random -> {
-          ClusterLoad cluster = balanced(cluster(random, 0));
+          ClusterLoad cluster = balancedCluster(random);
           long capacity = (long) (used(cluster, 0) / random.nextDouble(0.86, 1));
           setCapacity(cluster, 0, capacity);
           assertAtMost(0.84, (double) used(balanced(cluster), 0) / capacity, "its use");
@@ -184,7 +194,7 @@ class PlannerPropertiesTest {
   void drainCopiesOnlyThatBrokersDataAndLeavesTheRestEven() {
     forSeeds(
         random -> {
-          ClusterLoad cluster = balanced(cluster(random, 0));
+          ClusterLoad cluster = balancedCluster(random);
           List<Move> moves = ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT);
           assertEquals(used(cluster, 0), cluster.bytesToCopy(moves));
           ClusterLoad rest =
@@ -222,7 +232,7 @@ class PlannerPropertiesTest {
   void automaticBalancingFillsANewBrokerAndThenRestsWhileSizesVary() {
     forSeeds(
         random -> {
-          ClusterLoad cluster = grown(balanced(cluster(random, 0)));
+          ClusterLoad cluster = grown(balancedCluster(random));
           AutoBalancePolicy policy = new AutoBalancePolicy();
           assertEquals(Map.of(), policy.check(cluster, Set.of(), PlanLimits.DEFAULT));
           Set<Integer> due = policy.check(cluster, Set.of(), PlanLimits.DEFAULT).keySet();
