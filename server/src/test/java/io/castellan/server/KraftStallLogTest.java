@@ -12,12 +12,14 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The log lines that docs/troubleshooting.md names for stuck partitions. */
 @Timeout(60)
+@Tag("slow")
 class KraftStallLogTest {
   @Test
   void theControllerNamesTheBrokerThatPartitionsWaitFor(@TempDir Path directory) throws Exception {

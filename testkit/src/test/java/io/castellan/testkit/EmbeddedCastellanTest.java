@@ -17,6 +17,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
@@ -86,6 +87,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
+  @Tag("slow")
   void clusterServesClientsWhileANodeIsDownAndAfterAFullRestart() throws Exception {
     try (EmbeddedCastellan cluster =
         EmbeddedCastellan.builder().nodes(3).topic("orders", 3).start()) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ class ServerNameTest {
   private static final String FLAG = "-Djdk.tls.server.disableExtensions=server_name";
 
   @Test
+  @Tag("slow")
   void launcherFlagAdmitsUnderscoresAndKeysAreStillChosenByName(@TempDir Path directory)
       throws Exception {
     Path root = Path.of("").toAbsolutePath();

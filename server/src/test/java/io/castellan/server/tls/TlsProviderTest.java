@@ -57,6 +57,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks when BoringSSL is chosen, and that clients get the same result as from the JDK. */
+@Tag("slow")
 class TlsProviderTest {
   private static final String HOST = "127.0.0.1";
 

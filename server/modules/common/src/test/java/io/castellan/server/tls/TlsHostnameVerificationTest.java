@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests hostname verification and the other TLS config properties, from parsing the config through
  * to the handshake.
  */
+@Tag("slow")
 class TlsHostnameVerificationTest {
   private static final String FIPS = "zookeeper.fips-mode";
 

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +59,7 @@ class ClusterMembershipTest {
   }
 
   @Test
+  @Tag("slow")
   void aMemberThatIsDownStillCountsAfterAnotherIsForgotten(@TempDir Path directory)
       throws Exception {
     try (MemoryCluster cluster = new MemoryCluster(directory)) {
@@ -78,6 +80,7 @@ class ClusterMembershipTest {
   }
 
   @Test
+  @Tag("slow")
   void aLostNodeCanBeForgottenWhileItsBrokerIsStillRegistered(@TempDir Path directory)
       throws Exception {
     try (MemoryCluster cluster = new MemoryCluster(directory)) {

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -218,6 +219,7 @@ class BackpressureTest {
   }
 
   @Test
+  @Tag("slow")
   void clientThatNeverReadsIsDroppedOnlyIfTheDiskHasNoRoomEither() throws Exception {
     fill("no-disk", LARGE);
     fill("no-disk-other", LARGE);
