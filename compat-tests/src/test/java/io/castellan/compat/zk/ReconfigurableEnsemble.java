@@ -153,6 +153,20 @@ final class ReconfigurableEnsemble implements AutoCloseable {
     Await.until("server " + id + " to be " + mode, TIMEOUT, () -> mode(id).equals(mode));
   }
 
+  /** Returns the epoch of the last leader with which a server has synchronized. */
+  long epoch(int id) throws IOException {
+    return Long.parseLong(
+        Files.readString(zooCfg(id).resolveSibling("data/version-2/currentEpoch")).strip());
+  }
+
+  /** Waits until every running server serves clients under a leader that came after an epoch. */
+  void awaitLeaderAfter(long epoch) {
+    for (int id : running.keySet()) {
+      Await.until(
+          "server " + id + " to rejoin", TIMEOUT, () -> epoch(id) > epoch && !mode(id).isEmpty());
+    }
+  }
+
   @Override
   public void close() {
     running.values().forEach(ServerProcess::kill);

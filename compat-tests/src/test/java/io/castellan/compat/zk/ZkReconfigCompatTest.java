@@ -85,7 +85,7 @@ class ZkReconfigCompatTest {
   @ParameterizedTest
   @MethodSource("mixed")
   void reconfiguresMixedCastellanAndApacheEnsemble(
-      ApacheRelease release, boolean castellanLeads, @TempDir Path directory) {
+      ApacheRelease release, boolean castellanLeads, @TempDir Path directory) throws IOException {
     try (ReconfigurableEnsemble ensemble = new ReconfigurableEnsemble(directory);
         ApacheCliToolRunner shell =
             new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6).withSharedClassLoader()) {
@@ -104,7 +104,9 @@ class ZkReconfigCompatTest {
       cli(shell, ensemble, 2, "reconfig", "-add", observer);
       ensemble.awaitMode(1, "observer");
       cli(shell, ensemble, 4, "create", "/before", "x");
+      long epoch = ensemble.epoch(3);
       cli(shell, ensemble, 2, "reconfig", "-remove", "3");
+      ensemble.awaitLeaderAfter(epoch);
       // the removed leader stays connected as a non-voting follower
       ensemble.awaitMode(3, "follower");
       cli(shell, ensemble, 1, "create", "/after", "x");
