@@ -801,6 +801,8 @@
               <castellan.network.threads>2</castellan.network.threads>
               <!-- Tests share a JVM, so one test's log lines must not suppress those that the next one checks. -->
               <castellan.log.burst>0</castellan.log.burst>
+              <!-- A run without the slow tests also simulates fewer histories; see Seeds. -->
+              <castellan.excluded.tags>${excludedGroups}</castellan.excluded.tags>
             </systemPropertyVariables>
             <argLine>${surefire.argLine} ${surefire.hostArgs} ${surefire.timeoutArgs}</argLine>
             <trimStackTrace>false</trimStackTrace>

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.testing.Seeds;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * is compacted.
  */
 class OffsetCommitSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 50);
+  private static final int SEEDS = Seeds.count(50);
   private static final int STEPS = 1_000;
   private static final int PRODUCERS = 3;
   private static final List<String> GROUPS = List.of("g", "h");

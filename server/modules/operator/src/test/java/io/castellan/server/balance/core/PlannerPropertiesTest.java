@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.balance.core.ClusterLoad.Share;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -38,7 +39,7 @@ class PlannerPropertiesTest {
 
   private static void forSeeds(Consumer<Random> property) {
     List<String> failures = new ArrayList<>();
-    for (int seed = 0; seed < 100; seed++) {
+    for (int seed = 0; seed < Seeds.count(100); seed++) {
       try {
         property.accept(new Random(new SplittableRandom(seed).nextLong()));
       } catch (AssertionError | PlanException e) {

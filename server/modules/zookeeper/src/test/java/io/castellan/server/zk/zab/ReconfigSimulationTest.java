@@ -4,13 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.simulation.FaultInjector;
+import io.castellan.testing.Seeds;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks that the Zab invariants also hold while the ensemble is continually reconfigured. */
 class ReconfigSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 50);
+  private static final int SEEDS = Seeds.count(50);
   private static final long FAULT_PHASE_MS = 20_000;
 
   @ParameterizedTest
@@ -36,7 +37,7 @@ class ReconfigSimulationTest {
   @Test
   void simulationDetectsInjectedBugThatSkipsConfigFsync() {
     AssertionError found = null;
-    for (long seed = 1; seed <= 20L * SEEDS && found == null; seed++) {
+    for (long seed = 1; seed <= 1000 && found == null; seed++) {
       try {
         run(seed, 3, 0, InjectedZabBug.SKIPS_CONFIG_FSYNC);
       } catch (AssertionError e) {

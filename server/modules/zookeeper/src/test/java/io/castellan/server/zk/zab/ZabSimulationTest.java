@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.simulation.FaultInjector;
+import io.castellan.testing.Seeds;
 import java.util.EnumMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -12,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class ZabSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 50);
+  private static final int SEEDS = Seeds.count(50);
   private static final long FAULT_PHASE_MS = 20_000;
 
   @ParameterizedTest
@@ -58,7 +59,7 @@ class ZabSimulationTest {
       names = {"NONE", "SKIPS_CONFIG_FSYNC"})
   void detectsEveryInjectedBug(InjectedZabBug injectedBug) {
     AssertionError found = null;
-    for (long seed = 1; seed <= 5L * SEEDS && found == null; seed++) {
+    for (long seed = 1; seed <= 250 && found == null; seed++) {
       try {
         run(seed, 3, 1, injectedBug);
       } catch (AssertionError e) {

@@ -11,6 +11,7 @@ import io.castellan.server.amqp.catalog.core.PlannedCluster.Log;
 import io.castellan.server.amqp.catalog.core.TopicView.Kind;
 import io.castellan.server.logs.ElectableLog.Tail;
 import io.castellan.server.logs.LogCluster.Placement;
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PlannerSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 12);
+  private static final int SEEDS = Seeds.count(12);
 
   /** Runs a scenario on settled clusters, with their nodes in a random order. */
   private static void simulate(int minSize, Scenario scenario) {

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import io.castellan.server.kafka.metadata.TopicAssignment;
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -28,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * faults every partition has a leader, a full ISR and its target assignment.
  */
 final class KafkaClusterSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 25);
+  private static final int SEEDS = Seeds.count(25);
   private static final long FIRST_SEED = Long.getLong("castellan.simulation.seed", 1);
   private static final int FAULTS_MS = 4_000;
   private static final int RECOVERY_MS = 4_000;
@@ -70,7 +71,7 @@ final class KafkaClusterSimulationTest {
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void simulationDetectsEachInjectedBug(KafkaSimulationInjectedBug injectedBug) {
     Throwable failure = null;
-    for (long seed = 1; seed <= 40L * SEEDS && failure == null; seed++) {
+    for (long seed = 1; seed <= 1000 && failure == null; seed++) {
       try {
         new SimulatedCluster(seed, injectedBug).run();
       } catch (AssertionError | RuntimeException e) {

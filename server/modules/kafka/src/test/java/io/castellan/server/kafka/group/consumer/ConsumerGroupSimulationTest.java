@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Members join, leave, commit offsets and time out, and topics gain partitions.
  */
 class ConsumerGroupSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 50);
+  private static final int SEEDS = Seeds.count(50);
   private static final int STEPS = 2_000;
 
   static LongStream seeds() {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * are checked in {@link ShareGroupSimulator} and {@link SimulatedShareCoordinator}.
  */
 class ShareGroupSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 50);
+  private static final int SEEDS = Seeds.count(50);
   private static final int STEPS = 2_000;
   private static final int MAX_PARTITIONS = 8;
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * members join and time out.
  */
 class StreamsGroupSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 15);
+  private static final int SEEDS = Seeds.count(15);
   private static final int STEPS = 1_500;
   private static final int PARTITIONS = 4;
 

@@ -13,10 +13,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Runs quorums under random faults. {@link RaftInvariants} must hold after every event, and once
  * the faults end every node must catch up with a new record. More seeds: {@code
- * -Dcastellan.simulation.seeds=N}.
+ * -Dcastellan.seeds=N}.
  */
 class RaftSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 8);
+  private static final int SEEDS = Integer.getInteger("castellan.seeds", 8);
   private static final int FAULTS = 60;
 
   enum Scenario {

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.replication.core;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * it has been replaced. The controller elects only from the ISR.
  */
 class PartitionReplicationSimulationTest {
-  private static final int SEEDS = 1_000;
+  private static final int SEEDS = Seeds.count(1_000);
   private static final int STEPS = 1_500;
   private static final long MAX_LAG_MS = 300;
 

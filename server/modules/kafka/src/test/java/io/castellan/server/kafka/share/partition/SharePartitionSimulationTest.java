@@ -3,6 +3,7 @@ package io.castellan.server.kafka.share.partition;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -17,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * completed records are not redelivered; every record must be delivered.
  */
 class SharePartitionSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 100);
+  private static final int SEEDS = Seeds.count(100);
   private static final int STEPS = 2_000;
   private static final int MEMBERS = 3;
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.txn.core.SimulatedTxnProducer.Outcome;
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * (V1 or V2).
  */
 class TxnCoordinatorSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 100);
+  private static final int SEEDS = Seeds.count(100);
   private static final int STEPS = 2_000;
   private static final int IDS = 3;
 

@@ -9,6 +9,7 @@ import io.castellan.server.simulation.FaultInjector;
 import io.castellan.server.zk.zab.quorum.HierarchicalQuorumVerifier;
 import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import io.castellan.server.zk.zab.quorum.MajorityQuorumVerifier;
+import io.castellan.testing.Seeds;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
 import java.util.ArrayDeque;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class FastLeaderElectionSimulationTest {
-  private static final int SEEDS = Integer.getInteger("castellan.simulation.seeds", 150);
+  private static final int SEEDS = Seeds.count(150);
   private static final long FAULT_PHASE_MS = 20_000;
   private static final long QUIET_MS = 5_000;
 
@@ -65,7 +66,7 @@ class FastLeaderElectionSimulationTest {
         assertThrows(
             AssertionError.class,
             () -> {
-              for (long seed = 1; seed <= SEEDS; seed++) {
+              for (long seed = 1; seed <= 150; seed++) {
                 SimulatedElectionCluster cluster =
                     new SimulatedElectionCluster(seed, majority(3), 0);
                 cluster.startAll();
