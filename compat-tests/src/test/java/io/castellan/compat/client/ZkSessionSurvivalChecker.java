@@ -33,7 +33,14 @@ public final class ZkSessionSurvivalChecker {
           }
         },
         null);
-    session.create("/ready", new byte[0], Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+    // The test kills the leader as soon as one server has this znode, so the response may be lost.
+    session.create(
+        "/ready",
+        new byte[0],
+        Ids.OPEN_ACL_UNSAFE,
+        CreateMode.PERSISTENT,
+        (code, path, context, name) -> {},
+        null);
     if (!changed.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       throw new IllegalStateException("The watch on /watched did not fire");
     }

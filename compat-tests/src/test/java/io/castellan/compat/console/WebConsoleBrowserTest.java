@@ -206,7 +206,7 @@ class WebConsoleBrowserTest {
         .type("Value of segment.ms", "90000")
         .click("Save")
         .expect("Set segment.ms");
-    assertEquals(4, partitions("invoices").size());
+    browser.await("four partitions", () -> partitions("invoices").size() == 4);
     awaitConfig(new ConfigResource(ConfigResource.Type.TOPIC, "invoices"), "segment.ms", "90000");
 
     browser
@@ -465,7 +465,9 @@ class WebConsoleBrowserTest {
         .check("Read")
         .click("Create ACLs")
         .expect("Created 1 ACL.");
-    assertEquals(aclsBefore + 1, admin.describeAcls(AclBindingFilter.ANY).values().get().size());
+    browser.await(
+        "the ACL",
+        () -> admin.describeAcls(AclBindingFilter.ANY).values().get().size() == aclsBefore + 1);
     browser.clickInRow("User:carol", "Delete").confirm("Delete ACL").expect("Deleted the ACL.");
 
     browser

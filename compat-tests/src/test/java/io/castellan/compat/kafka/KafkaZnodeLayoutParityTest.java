@@ -175,7 +175,7 @@ class KafkaZnodeLayoutParityTest {
 
     cluster.broker(1).stop();
     start(cluster, 1, apache);
-    List.of("kept", "moved").forEach(brokers::awaitInSync);
+    List.of("kept", "moved", "gone").forEach(brokers::awaitInSync);
     cluster.run(
         0, ApacheCliTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
     admin.deleteTopics(List.of("gone")).all().get();

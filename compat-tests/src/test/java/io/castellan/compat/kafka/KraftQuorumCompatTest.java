@@ -171,7 +171,8 @@ class KraftQuorumCompatTest {
                   == 0);
       List<String> directories =
           List.of(directoryId(cluster, 1), directoryId(cluster, 2), directoryId(cluster, 3));
-      assertEquals(directories, voterDirectories(cluster));
+      // Apache's leader may respond before it has appended the new voter set.
+      Await.eventually(() -> assertEquals(directories, voterDirectories(cluster)));
       cluster.makeLeader(3);
       assertEquals(directories, voterDirectories(cluster));
       cluster.stopAll();
