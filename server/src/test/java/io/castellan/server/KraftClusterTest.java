@@ -97,6 +97,7 @@ class KraftClusterTest {
         admin.createTopics(List.of(topic)).all().get();
       }
       assertEquals(ids, ids(before.voters()));
+      cluster.everyBroker().awaitInSync("events");
 
       try (KafkaProducer<Integer, Integer> producer =
           new KafkaProducer<>(

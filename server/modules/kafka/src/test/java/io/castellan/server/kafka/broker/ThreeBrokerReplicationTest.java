@@ -185,6 +185,7 @@ class ThreeBrokerReplicationTest {
     try (Admin admin = cluster.admin();
         KafkaProducer<Integer, Integer> producer = cluster.producer()) {
       admin.createTopics(List.of(new NewTopic("near", Map.of(0, List.of(0, 1, 2))))).all().get();
+      cluster.awaitFullIsr("near");
       for (int number = 0; number < sent; number++) {
         var unused = producer.send(new ProducerRecord<>("near", 0, null, number));
       }

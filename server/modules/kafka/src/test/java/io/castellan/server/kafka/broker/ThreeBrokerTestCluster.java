@@ -172,6 +172,11 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
     int end = from + 500;
     for (int number = from; number < end; number++) {
       futures.add(producer.send(new ProducerRecord<>("t", number % PARTITIONS, null, number)));
+      if (number == PARTITIONS - 1) {
+        // A broker that is about to lead a new partition may refuse the first batch and accept the
+        // second (KIP-360). The first would then be out of order for good.
+        producer.flush();
+      }
     }
     for (Future<RecordMetadata> future : futures) {
       future.get();
