@@ -164,6 +164,8 @@ class AmqpNodeTest {
     c.awaitStart().publish("quorum", "kept");
     Await.strictly("three members", () -> a.cluster("running_nodes").equals("a b c"));
 
+    // The founder has the only replicas until the others have copied them.
+    assertTool("0 ", a, "rabbitmq-upgrade await_online_quorum_plus_one");
     a.close();
     a.variables.put("RABBITMQ_MNESIA_DIR", root.resolve("new disk").toString());
     assertEquals("kept", a.start().peek("quorum"));
