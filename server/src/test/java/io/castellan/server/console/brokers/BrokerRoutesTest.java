@@ -13,6 +13,8 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.testing.Await;
+import io.castellan.testing.EveryBroker;
+import io.castellan.testing.FreePorts;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +22,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -46,10 +49,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class BrokerRoutesTest {
   private static final String REASSIGNMENTS = "/brokers/reassignments";
+  private static final String SECOND_ADDRESS = "127.0.0.1:" + FreePorts.free();
 
   private static Path directory;
   private static WebConsoleTestNode node;
   private static Node secondBroker;
+  private static EveryBroker everyBroker;
   private static Admin admin;
   private static WebConsoleTestClient console;
 
@@ -62,6 +67,7 @@ class BrokerRoutesTest {
             Map.of("broker.rack", "<i>east</i>", "password.encoder.secret", "encoder-secret"));
     admin = node.admin();
     console = node.client();
+    everyBroker = EveryBroker.of(node.bootstrapServers() + "," + SECOND_ADDRESS);
     secondBroker = startSecondBroker();
   }
 
@@ -76,7 +82,7 @@ class BrokerRoutesTest {
                     "broker.rack",
                     "west",
                     "listeners",
-                    "CLIENT://127.0.0.1:0",
+                    "CLIENT://" + SECOND_ADDRESS,
                     "listener.security.protocol.map",
                     "CLIENT:PLAINTEXT",
                     "inter.broker.listener.name",
@@ -95,7 +101,9 @@ class BrokerRoutesTest {
 
   @AfterEach
   void deleteTopics() throws Exception {
-    admin.deleteTopics(admin.listTopics().names().get()).all().get();
+    Set<String> topics = admin.listTopics().names().get();
+    admin.deleteTopics(topics).all().get();
+    topics.forEach(everyBroker::awaitNoTopic);
     Await.strictly(() -> console.api("/topics").at("/topics/total").asInt() == 0);
   }
 
@@ -302,6 +310,10 @@ class BrokerRoutesTest {
         .expect(200);
 
     Await.strictly(() -> console.get(REASSIGNMENTS).body().contains("The rebalance is complete."));
+    everyBroker.awaitPartitions(
+        "sized",
+        "no move in progress",
+        all -> all.stream().allMatch(each -> each.replicaNodes().size() == 1));
     for (int i = 0; i < 3; i++) {
       boolean moved = plan.at("/moves/items").findValuesAsText("partition").contains("" + i);
       assertEquals(List.of(moved ? 2 : 1), replicas("sized", i));
@@ -425,6 +437,7 @@ class BrokerRoutesTest {
   private static void create(String topic, Map<Integer, List<Integer>> assignment)
       throws Exception {
     admin.createTopics(List.of(new NewTopic(topic, assignment))).all().get();
+    everyBroker.awaitTopic(topic);
     Await.strictly(
         () ->
             console

@@ -40,6 +40,7 @@ class TieredReplicationTest {
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, config);
         Admin admin = cluster.admin()) {
       createTopics(admin);
+      cluster.awaitFullIsr("t");
       produce(cluster, 5);
       Await.strictly(() -> describe(admin).isr().size() == 2);
       if (diverges) {
@@ -81,6 +82,7 @@ class TieredReplicationTest {
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, config);
         Admin admin = cluster.admin()) {
       createTopics(admin);
+      cluster.awaitFullIsr("t");
       cluster.stop(1);
       produce(cluster, 5);
       set(admin, "local.retention.ms", "1");

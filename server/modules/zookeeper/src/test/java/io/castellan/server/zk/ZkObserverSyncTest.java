@@ -42,6 +42,7 @@ class ZkObserverSyncTest {
       try (ZooKeeper client = ensemble.client(OBSERVER);
           ZooKeeper other = ensemble.client(leader)) {
         client.create("/through", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+        other.sync("/", (code, path, context) -> {}, null);
         assertEquals(client.getSessionId(), other.exists("/through", false).getEphemeralOwner());
         other.create("/back", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         client.sync("/", (code, path, context) -> {}, null);
