@@ -210,8 +210,8 @@ class ZkNullFieldsCompatTest {
         assertSameLines(
             withoutHeaderZxids(expected), withoutHeaderZxids(run(port, List.of(reads))), "reads");
         assertTrue(
-            ReadinessProbe.fourLetterWord(port, "mntr")
-                .contains("zk_digest_mismatches_count\t0\n"));
+            ReadinessProbe.fourLetterWord(port, "mntr").contains("zk_digest_mismatches_count\t0\n"),
+            castellan::output);
       }
     }
   }

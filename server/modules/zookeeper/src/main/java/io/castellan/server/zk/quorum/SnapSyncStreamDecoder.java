@@ -152,10 +152,7 @@ final class SnapSyncStreamDecoder {
     String path = reader.readString("path");
     byte @Nullable [] data = reader.readBuffer("data");
     long aclId = reader.readLong("acl id");
-    List<Acl> acl = acls.get(aclId);
-    if (acl == null) {
-      throw JuteException.of("acl id of " + path, aclId, "an ID from the snapshot's ACL table");
-    }
+    List<Acl> acl = acls.getOrDefault(aclId, ZnodeTree.UNKNOWN_ACL);
     try {
       loader.loadNode(path, data, acl, StatPersisted.read(reader));
     } catch (IllegalArgumentException e) {

@@ -94,8 +94,8 @@ final class DataTreeLoader implements RecoveryVisitor {
 
   @Override
   public void endLoad() {
-    if (loader.endLoad()) {
-      compareWithSnapshot();
+    if (!loader.endLoad()) {
+      snapshotDigest = null;
     }
   }
 
@@ -107,19 +107,27 @@ final class DataTreeLoader implements RecoveryVisitor {
   @Override
   public void finish(Path source) {
     loader.check(source.toString());
+    compareWithSnapshot();
   }
 
   @Override
   public void replay(LoggedTxn txn) {
+    // Up to the zxid of its digest, a fuzzy snapshot is ahead of the replay. It can even hold the
+    // next transaction, whose digest is therefore the better check.
+    boolean fuzzy = snapshotDigest != null && txn.zxid() <= snapshotDigestZxid;
+    if (!fuzzy && txn.digest() != null) {
+      snapshotDigest = null;
+    }
+    compareWithSnapshot();
     long before = tree.digestMismatchCount();
-    if (!loader.replay(txn)) {
+    if (!loader.replay(fuzzy ? new LoggedTxn(txn.header(), txn.txn(), null) : txn)) {
+      snapshotDigest = null;
       return;
     }
     onReplayed.accept(txn);
     if (tree.digestMismatchCount() > before) {
       logMismatch("transaction log", txn.zxid());
     }
-    compareWithSnapshot();
   }
 
   /**

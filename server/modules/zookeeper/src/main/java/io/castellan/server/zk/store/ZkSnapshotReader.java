@@ -1,6 +1,7 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
 import io.castellan.zk.protocol.data.StatPersisted;
@@ -140,10 +141,7 @@ public final class ZkSnapshotReader {
         path = in.readString("path")) {
       byte @Nullable [] data = in.readBuffer("data");
       long aclId = in.readLong("acl id");
-      List<Acl> acl = acls.get(aclId);
-      if (acl == null) {
-        throw JuteException.of("acl id of " + path, aclId, "an ID from the snapshot's ACL table");
-      }
+      List<Acl> acl = acls.getOrDefault(aclId, ZnodeTree.UNKNOWN_ACL);
       if (path.isEmpty() == rootSeen || !(path.isEmpty() || path.startsWith("/"))) {
         throw new JuteException(
             "path: \"" + path + "\" (expected: the root node first, then only absolute paths)");

@@ -2,7 +2,9 @@ package io.castellan.server.zk.tree;
 
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.StatPersisted;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -72,8 +74,12 @@ public final class DataTreeEditor {
     }
     Znode parent = ancestors[ancestors.length - 1];
     int nameStart = path.lastIndexOf('/') + 1;
-    if (parent.children().find(path, nameStart, path.length()) != null) {
+    Znode existing = parent.children().find(path, nameStart, path.length());
+    if (existing != null) {
       advanceParentCounters(ancestors, parentPath, parentCversion, zxid);
+      if (existing.acl().equals(ZnodeTree.UNKNOWN_ACL)) {
+        setAcl(path, acl, existing.aversion());
+      }
       return false;
     }
     Znode.Builder builder = Znode.builder(ZnodeNames.of(path, nameStart, path.length()));
@@ -110,7 +116,8 @@ public final class DataTreeEditor {
   }
 
   /**
-   * Deletes a znode, which must have no children.
+   * Deletes a znode. It has children only if a fuzzy snapshot holds a later znode of the same path.
+   * They are deleted too, and the replay creates them again.
    *
    * @return false if the znode does not exist
    */
@@ -129,6 +136,12 @@ public final class DataTreeEditor {
         replaceExisting(ancestors, parent, finish(builder, parentPath), parentPath);
       }
       return false;
+    }
+    if (node.children().count() > 0) {
+      Deque<String> childrenFirst = new ArrayDeque<>();
+      ImmutableDataTree.forEachFrom(path, node, (each, unused) -> childrenFirst.push(each));
+      childrenFirst.forEach(each -> delete(each, zxid));
+      return true;
     }
     Znode.Builder parentBuilder = parent.toBuilder();
     parentBuilder.children = parent.children().without(node);

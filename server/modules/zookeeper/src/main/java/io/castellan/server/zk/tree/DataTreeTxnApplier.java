@@ -14,9 +14,7 @@ import io.castellan.zk.protocol.txn.SetAclTxn;
 import io.castellan.zk.protocol.txn.SetDataTxn;
 import io.castellan.zk.protocol.txn.Txn;
 import io.castellan.zk.protocol.txn.TxnHeader;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,9 +116,11 @@ public final class DataTreeTxnApplier {
       TxnHeader header,
       @Nullable List<String> pathsToDelete,
       EphemeralIndex ephemerals) {
-    Set<String> paths = new LinkedHashSet<>(pathsToDelete == null ? List.of() : pathsToDelete);
-    paths.addAll(ephemerals.of(header.sessionId()));
-    for (String path : paths) {
+    if (pathsToDelete != null) {
+      // Whoever owns them: a fuzzy snapshot can hold a later znode of the same path, or none.
+      pathsToDelete.forEach(path -> editor.delete(path, header.zxid()));
+    }
+    for (String path : ephemerals.of(header.sessionId())) {
       Znode node = editor.image().find(path);
       if (node != null && node.ephemeralOwner() == header.sessionId()) {
         editor.delete(path, header.zxid());

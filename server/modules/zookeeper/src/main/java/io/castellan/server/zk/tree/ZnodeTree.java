@@ -1,6 +1,7 @@
 package io.castellan.server.zk.tree;
 
 import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
 import io.castellan.zk.protocol.data.StatPersisted;
 import io.castellan.zk.protocol.txn.CloseSessionTxn;
 import io.castellan.zk.protocol.txn.CreateSessionTxn;
@@ -33,6 +34,12 @@ public final class ZnodeTree {
    * znode.
    */
   private static final int CONFIG_NODE_VERSION = -1;
+
+  /**
+   * Stands for an ACL that was first used after a fuzzy snapshot had written its ACL table. It
+   * grants nothing, and the transaction that set the real ACL replaces it.
+   */
+  public static final List<Acl> UNKNOWN_ACL = List.of(new Acl(0, Id.ANYONE));
 
   private AclInterner acls = new AclInterner();
   private AclUsage aclUsage = new AclUsage();

@@ -134,6 +134,7 @@ class ZkDataDirectoriesTest {
         for (long zxid = 1; zxid <= 3; zxid++) {
           loader.replay(TxnLogFixtures.withoutDigest(zxid));
         }
+        loader.finish(directory);
         boolean agrees = digestZxid == 3 && digest == digestOfThree;
         assertEquals(agrees ? 0 : 1, tree.digestMismatchCount());
       }
