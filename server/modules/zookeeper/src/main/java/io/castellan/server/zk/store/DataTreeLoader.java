@@ -1,6 +1,7 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.zk.heap.BoundedTreeLoader;
+import io.castellan.server.zk.tree.Znode;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.StatPersisted;
@@ -8,6 +9,7 @@ import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.castellan.zk.protocol.txn.TxnDigest;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,7 @@ final class DataTreeLoader implements RecoveryVisitor {
   private final ZnodeTree tree;
   private final BoundedTreeLoader loader;
   private final Consumer<LoggedTxn> onReplayed;
+  private final List<String> pathsWithoutAcl = new ArrayList<>();
   private @Nullable TxnDigest snapshotDigest;
   private long snapshotDigestZxid;
   private boolean lastZxidKnown;
@@ -52,6 +55,7 @@ final class DataTreeLoader implements RecoveryVisitor {
   @Override
   public void beginLoad(long zxid) {
     loader.beginLoad(zxid);
+    pathsWithoutAcl.clear();
     snapshotDigest = null;
   }
 
@@ -61,7 +65,11 @@ final class DataTreeLoader implements RecoveryVisitor {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // A client may have set an equal ACL.
   public void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
+    if (acl == ZnodeTree.UNKNOWN_ACL) {
+      pathsWithoutAcl.add(path);
+    }
     try {
       loader.loadNode(path, data, acl, stat);
     } catch (IllegalArgumentException e) {
@@ -108,6 +116,15 @@ final class DataTreeLoader implements RecoveryVisitor {
   public void finish(Path source) {
     loader.check(source.toString());
     compareWithSnapshot();
+    for (String path : pathsWithoutAcl) {
+      Znode node = tree.image().find(path);
+      if (node != null && node.acl().equals(ZnodeTree.UNKNOWN_ACL)) {
+        log.warn(
+            "A znode denies all access, because its ACL was set while the snapshot was taken, and the transaction log of that time is missing path={} source={}",
+            path,
+            source);
+      }
+    }
   }
 
   @Override

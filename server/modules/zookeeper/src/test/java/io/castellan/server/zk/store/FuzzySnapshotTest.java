@@ -1,7 +1,9 @@
 package io.castellan.server.zk.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.Znode;
@@ -10,6 +12,7 @@ import io.castellan.testing.Seeds;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
+import io.castellan.zk.protocol.data.StatPersisted;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.txn.CloseSessionTxn;
 import io.castellan.zk.protocol.txn.CreateTxn;
@@ -72,6 +75,23 @@ class FuzzySnapshotTest {
 
       assertEquals(describe(apache.model), describe(tree), "seed " + seed);
       assertEquals(0, tree.digestMismatchCount(), "seed " + seed);
+    }
+  }
+
+  @Test
+  void aclThatNoTransactionRestoresIsReported() {
+    StatPersisted stat = new StatPersisted(0, 0, 0, 0, 0, 0, 0, 0, 0);
+    try (LoggerCapture log = new LoggerCapture(DataTreeLoader.class)) {
+      DataTreeLoader loader = new DataTreeLoader(new ZnodeTree(OPTIONS));
+      loader.beginLoad(0);
+      loader.loadNode("/", null, List.of(new Acl(0, Id.ANYONE)), stat);
+      loader.loadNode("/node-1", null, ZnodeTree.UNKNOWN_ACL, stat);
+      loader.loadNode("/node-2", null, ZnodeTree.UNKNOWN_ACL, stat);
+      loader.endLoad();
+      loader.replay(TxnLogFixtures.withoutDigest(1));
+      loader.finish(directory);
+
+      assertLinesMatch(List.of(".*denies all access.* path=/node-2 .*"), log.lines());
     }
   }
 
