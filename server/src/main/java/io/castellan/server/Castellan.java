@@ -1,8 +1,10 @@
 package io.castellan.server;
 
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqpnode.RabbitWording;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ZooEnsemble;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.logging.Audience;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.logging.Logging;
@@ -70,6 +72,7 @@ public final class Castellan {
     try {
       if (args.equals(List.of(RABBITMQ_SERVER))) {
         Audience.setRabbit(() -> true);
+        Fault.useWording(RabbitWording::template);
         if (startAmqpNode(System.getenv()) != null) {
           new CountDownLatch(1).await();
         }

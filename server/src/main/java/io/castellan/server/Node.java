@@ -7,6 +7,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.firststart.FirstStart;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.kafka.broker.KafkaBroker;
@@ -14,7 +15,6 @@ import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BalanceService;
@@ -358,9 +358,7 @@ public final class Node implements AutoCloseable {
       stopAfterFailure("all directories in log.dirs are offline", null);
       return;
     }
-    LOG.error(
-        "Castellan is halting because {} offline. Fix the disk errors logged above and restart",
-        Audience.pick("all directories in log.dirs are", "the data directory is"));
+    LOG.error(Fault.ALL_DISKS_OFFLINE.text());
     Runtime.getRuntime().halt(EXIT_FAILED);
   }
 

@@ -6,7 +6,6 @@ import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ZkDynamicConfigFile;
 import io.castellan.server.config.ZooCfg;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
 import java.io.IOException;
@@ -54,7 +53,7 @@ final class EnsembleFiles {
   /** Returns the stored voters, and those of a reconfig that may not have been committed. */
   static ZkDynamicConfigFile.Contents read(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
-      throw new IOException(directory + " is missing. " + Audience.RESTORE_OR_REJOIN);
+      throw new IOException(directory + " is missing. " + RabbitWording.RESTORE_OR_REJOIN);
     }
     Path newest;
     try (Stream<Path> files = Files.list(directory)) {
@@ -69,7 +68,7 @@ final class EnsembleFiles {
                               + " has no "
                               + DYNAMIC
                               + "* file. "
-                              + Audience.RESTORE_OR_REJOIN));
+                              + RabbitWording.RESTORE_OR_REJOIN));
     }
     // The pointer is an absolute path, and the directory may have been moved.
     Path zooCfg = directory.resolve(ZOO_CFG);

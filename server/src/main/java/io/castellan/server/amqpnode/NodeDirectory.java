@@ -1,6 +1,5 @@
 package io.castellan.server.amqpnode;
 
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.DurableFileOps;
@@ -56,7 +55,7 @@ final class NodeDirectory implements AutoCloseable {
     Matcher fields = IDENTITY.matcher(text == null ? "" : text);
     if (!fields.matches()) {
       throw StorageException.corrupt(
-          file, "it is missing or does not name the node. " + Audience.RESTORE_OR_REJOIN);
+          file, "it is missing or does not name the node. " + RabbitWording.RESTORE_OR_REJOIN);
     }
     return new Identity(fields.group(1), fields.group(2), Integer.parseInt(fields.group(3)));
   }

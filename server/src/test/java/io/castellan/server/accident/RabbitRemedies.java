@@ -2,7 +2,7 @@ package io.castellan.server.accident;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.amqpnode.RabbitWording;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +57,7 @@ final class RabbitRemedies {
       site.log.step("remedy: " + move.group());
       node.stop();
       Files.move(Path.of(move.group(1)), Path.of(move.group(2)));
-    } else if (problem.contains(Audience.RESTORE_OR_REJOIN) && followed.add(node.toString())) {
+    } else if (problem.contains(RabbitWording.RESTORE_OR_REJOIN) && followed.add(node.toString())) {
       site.log.step("remedy: move the data of " + node + " away");
       node.stop();
       node.volumes.get(0).unmount();

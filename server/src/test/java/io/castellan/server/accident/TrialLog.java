@@ -5,6 +5,8 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.AppenderBase;
+import io.castellan.server.amqpnode.RabbitWording;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logging.Audience;
 import java.io.IOException;
@@ -44,6 +46,9 @@ final class TrialLog {
     Closer undo = new Closer();
     Audience.setRabbit(() -> RABBIT.get() != null);
     undo.<AutoCloseable>add(() -> Audience.setRabbit(() -> false));
+    Fault.useWording(
+        fault -> RABBIT.get() == null ? fault.template() : RabbitWording.template(fault));
+    undo.<AutoCloseable>add(() -> Fault.useWording(Fault::template));
     Map.of("io.castellan", Level.INFO, "org.apache", Level.OFF, "com.rabbitmq", Level.OFF)
         .forEach(
             (name, level) -> {

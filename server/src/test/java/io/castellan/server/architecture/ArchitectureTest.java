@@ -224,6 +224,7 @@ class ArchitectureTest {
                         "server.cli",
                         "server.config",
                         "server.derived",
+                        "server.fault",
                         "server.heap",
                         "server.http",
                         "server.json",

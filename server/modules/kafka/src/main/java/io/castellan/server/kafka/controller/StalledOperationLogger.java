@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.controller;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.controller.core.StalledControllerOperation;
-import io.castellan.server.logging.Audience;
 import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -48,34 +48,15 @@ public final class StalledOperationLogger {
     }
     if (stalls.size() > MAX_LINES) {
       log.warn(
-          Audience.pick(
-                  "Further partitions are waiting for offline brokers and are not logged one by one. List them with kafka-topics.sh --describe --unavailable-partitions",
-                  "Further partitions are waiting for nodes that are down, and are not logged one by one. rabbitmqctl cluster_status shows the nodes")
-              + " omittedLines={}",
-          stalls.size() - MAX_LINES);
+          Fault.MORE_PARTITIONS_WAITING.text() + " omittedLines={}", stalls.size() - MAX_LINES);
     }
   }
 
   private static String describe(StalledControllerOperation.Kind kind) {
     return switch (kind) {
-      case NO_LEADER ->
-          Audience.pick(
-              "Partitions have no leader, because their in-sync replicas are on brokers that are down"
-                  + " or whose logs are offline. Start those brokers; one that lost its data needs its"
-                  + " old broker.id or node.id. If another replica is online, kafka-leader-election.sh"
-                  + " --election-type unclean elects it and may lose records",
-              "Queues or definitions have no leader, because the nodes with their latest data are down or lack their disks. A majority of the replicas elects one by itself. If this lasts, start the nodes that rabbitmqctl cluster_status misses. If they are lost for good, run rabbitmqctl force_recovery, which lists what would be given up");
-      case REASSIGNMENT ->
-          Audience.pick(
-              "Reassignment is waiting for brokers that are down or whose logs are offline. Start them,"
-                  + " or cancel it with kafka-reassign-partitions.sh --cancel",
-              "A move of replicas is waiting for nodes that are down. Start them, or remove those that are lost for good with rabbitmqctl forget_cluster_node");
-      case DELETION ->
-          Audience.pick(
-              "Topic deletion is waiting for a broker that is down or whose logs are offline, and the"
-                  + " name cannot be reused until then. Start it, or start an empty broker with that"
-                  + " broker.id",
-              "The removal of a deleted stream's files is waiting for a node that is down");
+      case NO_LEADER -> Fault.NO_LEADER.text();
+      case REASSIGNMENT -> Fault.REASSIGNMENT_WAITING.text();
+      case DELETION -> Fault.DELETION_WAITING.text();
     };
   }
 }

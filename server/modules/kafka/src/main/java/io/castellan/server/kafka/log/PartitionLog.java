@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
@@ -23,7 +24,6 @@ import io.castellan.server.kafka.log.segment.OpenSegmentCache;
 import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
 import io.castellan.server.kafka.log.segment.RecordTimestampAndOffset;
 import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Files;
@@ -684,9 +684,7 @@ public final class PartitionLog {
           .log(
               LOG,
               Level.WARN,
-              Audience.pick(
-                  "Retention by time is blocked by a record timestamp in the future. Fix the producer; message.timestamp.after.max.ms rejects such records. Once no record before nextSegmentOffset is needed, however recent, delete them with kafka-delete-records.sh, or set retention.bytes",
-                  "A stream's max-age is blocked by a timestamp in the future. Check the nodes' clocks. A policy with max-length-bytes still deletes its oldest messages"),
+              Fault.RETENTION_BLOCKED.text(),
               topicPartition,
               "timestamp={} offset={} nextSegmentOffset={} segments={} bytes={}",
               Instant.ofEpochMilli(oldest.maxTimestamp().timestamp()),

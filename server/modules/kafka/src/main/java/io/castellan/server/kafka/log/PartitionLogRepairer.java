@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.segment.LogSegment;
 import io.castellan.server.kafka.log.segment.LogSegmentRepairer;
 import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
@@ -132,10 +132,7 @@ final class PartitionLogRepairer {
     publish.run();
     segment.releaseByOwner();
     warn(
-        Audience.pick(
-            "Segment was deleted while the server was running; this replica has lost its records. Use"
-                + " retention or kafka-delete-records.sh to free disk space",
-            "Segment was deleted while the server was running; this replica has lost its messages. To free disk space, purge queues or limit streams instead"),
+        Fault.SEGMENT_DELETED.text(),
         "file={} fromOffset={} untilOffset={}",
         segment.path(),
         segment.baseOffset(),

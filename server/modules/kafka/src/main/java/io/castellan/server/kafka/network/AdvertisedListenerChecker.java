@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.network;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -54,14 +54,7 @@ public final class AdvertisedListenerChecker {
       Set<InetAddress> hosts = Set.copyOf(Arrays.asList(InetAddress.getAllByName(host)));
       advertisedByListener.put(listener, new AdvertisedAddress(host + ":" + port, port, hosts));
     } catch (UnknownHostException e) {
-      log.warn(
-          Audience.pick(
-              "Cannot resolve the host of advertised listener {}://{}:{}. Set advertised.listeners to"
-                  + " an address that clients can reach",
-              "Cannot resolve the host of this node's name. Add it to /etc/hosts address={}://{}:{}"),
-          listener,
-          host,
-          port);
+      log.warn("{}", Fault.ADVERTISED_HOST_UNKNOWN.text(listener, host, port));
     }
   }
 
@@ -83,24 +76,11 @@ public final class AdvertisedListenerChecker {
       markChecked(clientAddress); // The client connected through the advertised address.
     } else if (isLoopback(advertised) && !isLocalClient(clientAddress, local)) {
       markChecked(clientAddress);
-      warn(
-          advertised,
-          listener,
-          clientAddress,
-          local,
-          "which is a loopback address. "
-              + Audience.pick(
-                  "Set advertised.listeners to an address that remote clients can reach",
-                  "Make this node's host name resolve to an address that the others can reach"));
+      warn(advertised, listener, clientAddress, local, Fault.ADVERTISED_LOOPBACK);
     } else if (metadataRequestCounts.merge(clientAddress, 1, Integer::sum)
         >= METADATA_ONLY_THRESHOLD) {
       markChecked(clientAddress);
-      warn(
-          advertised,
-          listener,
-          clientAddress,
-          local,
-          "and has not connected to it. Check that the client can reach that address");
+      warn(advertised, listener, clientAddress, local, Fault.ADVERTISED_UNREACHABLE);
     }
   }
 
@@ -133,17 +113,14 @@ public final class AdvertisedListenerChecker {
       String listener,
       InetAddress peer,
       InetSocketAddress local,
-      String reason) {
+      Fault fault) {
     log.warn(
-        "Client {} may be unable to reach the broker's advertised address. It connected to {}:{}"
-            + " and was told to use {} ("
-            + Audience.pick("advertised.listeners", "the node's name")
-            + ", listener {}), {}",
-        peer.getHostAddress(),
-        local.getAddress().getHostAddress(),
-        local.getPort(),
-        advertised.address,
-        listener,
-        reason);
+        "{}",
+        fault.text(
+            peer.getHostAddress(),
+            local.getAddress().getHostAddress(),
+            local.getPort(),
+            advertised.address,
+            listener));
   }
 }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -64,10 +64,7 @@ final class DiskSpaceMonitor {
     if (monotonicMs >= due
         && nextDescriptorLogMs.compareAndSet(due, monotonicMs + DESCRIPTOR_LOG_INTERVAL_MS)) {
       log.error(
-          "Out of file descriptors; operations that open a file fail and are retried. Raise the"
-              + Audience.pick(
-                  " limit (ulimit -n, LimitNOFILE) or lower max.connections directory={} reason={}",
-                  " limit (ulimit -n, LimitNOFILE) or lower connection_max directory={} reason={}"),
+          Fault.OUT_OF_DESCRIPTORS.text() + " directory={} reason={}",
           directory,
           cause.getMessage());
     }

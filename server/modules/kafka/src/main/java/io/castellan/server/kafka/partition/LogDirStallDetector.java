@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.logging.Audience;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -96,11 +96,7 @@ public final class LogDirStallDetector {
     storage.setStalled(stalled);
     if (stalled) {
       log.error(
-          Audience.pick(
-              "Log directory is stalled: a write or fsync has not returned. Produce requests for the"
-                  + " blocked partitions fail with KAFKA_STORAGE_ERROR until it does. Check the disk,"
-                  + " or raise castellan.log.dir.stall.timeout.ms directory={} timeoutMs={}",
-              "The data directory is stalled: a write or fsync has not returned. Its queues wait until it does. Check the disk directory={} timeoutMs={}"),
+          Fault.DISK_STALLED.text() + " directory={} timeoutMs={}",
           storage.directory().path(),
           timeoutMs);
     } else {

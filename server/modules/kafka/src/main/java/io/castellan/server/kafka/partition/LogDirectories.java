@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.partition;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FileDeletionQueue;
 import io.castellan.server.kafka.log.LastRecordBatchChecksum;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.LostLogsFile;
 import io.castellan.server.kafka.log.dir.MetaProperties;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.InvalidPathException;
@@ -366,33 +366,10 @@ public final class LogDirectories implements AutoCloseable {
     MetaProperties meta = directory.meta();
     if (meta != null && meta.clusterId() != null && !meta.clusterId().equals(clusterId)) {
       throw StorageException.invalidState(
-          file,
-          Audience.pick(
-              "cluster.id: "
-                  + meta.clusterId()
-                  + " (expected: "
-                  + clusterId
-                  + ", the id in ZooKeeper: this directory belongs to another cluster). Check"
-                  + " zookeeper.connect and its chroot. If ZooKeeper has lost its data, restore its"
-                  + " dataDir: deleting this file lets the broker start, but does not bring the topics"
-                  + " back",
-              "the messages and the metadata beside them are of different clusters. "
-                  + Audience.RESTORE_OR_REJOIN));
+          file, Fault.OTHER_CLUSTER.text(meta.clusterId(), clusterId));
     }
     if (meta != null && meta.brokerId() >= 0 && meta.brokerId() != brokerId) {
-      throw StorageException.invalidState(
-          file,
-          Audience.pick(
-              "broker.id: "
-                  + meta.brokerId()
-                  + " (expected: "
-                  + brokerId
-                  + "). This directory belongs to broker "
-                  + meta.brokerId()
-                  + ": set broker.id="
-                  + meta.brokerId()
-                  + ", or use an empty log.dirs",
-              "these messages are another node's. " + Audience.RESTORE_OR_REJOIN));
+      throw StorageException.invalidState(file, Fault.OTHER_BROKER.text(meta.brokerId(), brokerId));
     }
   }
 

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.partition;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.SegmentFlushTask;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.StorageException;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -224,12 +224,7 @@ public final class LogMaintenanceScheduler {
                 .log(
                     LOG,
                     Level.WARN,
-                    Audience.pick(
-                        "No controller has assigned this log to the broker, so it is not served and"
-                            + " retention does not apply. If kafka-topics.sh --describe no longer shows"
-                            + " this replica (for example, because ZooKeeper lost its data) and its"
-                            + " records are not needed, stop the broker and delete the directory",
-                        "The cluster has not assigned this log to the node, so it is neither served nor trimmed. If all nodes and queues are running and its messages are not needed, stop the node and delete the directory"),
+                    Fault.LOG_UNASSIGNED.text(),
                     partition.topicPartition(),
                     "directory={} bytes={}",
                     log.directory(),

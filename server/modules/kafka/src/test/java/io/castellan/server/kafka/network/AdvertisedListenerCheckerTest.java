@@ -41,7 +41,7 @@ class AdvertisedListenerCheckerTest {
             "Client 10.0.0.7 may be unable to reach the broker's advertised address. It connected"
                 + " to 10.0.0.1:9092 and was told to use 127.0.0.1:9092 (advertised.listeners,"
                 + " listener PLAINTEXT), which is a loopback address. Set advertised.listeners to"
-                + " an address that remote clients can reach"),
+                + " an address that remote clients can reach fault=ADVERTISED_LOOPBACK"),
         lines());
   }
 

@@ -222,7 +222,7 @@ class ReplicaManagerTest {
             + ": cluster.id: cluster-1 (expected: cluster-2, the id in ZooKeeper: this directory"
             + " belongs to another cluster). Check zookeeper.connect and its chroot. If ZooKeeper"
             + " has lost its data, restore its dataDir: deleting this file lets the broker start,"
-            + " but does not bring the topics back",
+            + " but does not bring the topics back fault=OTHER_CLUSTER",
         wrongCluster.getMessage());
     assertThrows(
         StorageException.class,

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.pipeline;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZkSnapshotMetrics;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
@@ -106,12 +106,7 @@ public final class ZkSnapshotScheduler {
           "Snapshot written zxid=0x{} nodes={} ms={}", hex(image), image.tree().count(), tookMs);
       return file;
     } catch (StorageException e) {
-      log.error(
-          Audience.pick(
-              "Failed to write a snapshot; check dataDir and its free space zxid=0x{}",
-              "Failed to write a snapshot; check the data directory and its free space zxid=0x{}"),
-          hex(image),
-          e);
+      log.error(Fault.SNAPSHOT_FAILED.text() + " zxid=0x{}", hex(image), e);
       return null;
     }
   }

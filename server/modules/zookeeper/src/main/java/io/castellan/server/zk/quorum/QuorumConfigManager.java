@@ -3,7 +3,7 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.QuorumElectionAddresses;
 import io.castellan.server.zk.store.ZkDynamicConfigFileWriter;
@@ -104,11 +104,7 @@ final class QuorumConfigManager {
    */
   @Nullable String rejectionReason(long id, boolean observer) {
     if (id == serverId) {
-      return Audience.pick(
-          "the learner's myid duplicates this server's ID "
-              + id
-              + "; give each server a unique myid",
-          "a node runs on a copy of this one's data directory. Stop the copy");
+      return Fault.OWN_SERVER_ID.text("learner", id);
     }
     boolean mayBeUnlisted =
         quorumConfig.isReconfigEnabled() || (observer && admitsUnlistedObservers);

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.store;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.List;
@@ -62,12 +62,7 @@ public final class DeletedZkDataFileMonitor {
     }
     List<Path> missing = directories.findMissingFiles();
     if (!reported.containsAll(missing)) {
-      log.warn(
-          Audience.pick(
-              "Files that ZooKeeper needs for a restart were deleted; writing a new snapshot from"
-                  + " memory. Remove old files only with autopurge or zkCleanup.sh files={}",
-              "Metadata files were deleted; writing them again from memory. The node removes old ones by itself files={}"),
-          missing);
+      log.warn(Fault.DATA_FILES_DELETED.text() + " files={}", missing);
       checksSinceLoss = 0;
     } else if (missing.isEmpty() && !reported.isEmpty()) {
       log.info(

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.MountPoints;
 import io.castellan.server.storage.StorageException;
@@ -57,12 +57,7 @@ final class UnmountedDataDirDetector {
                     + " volume again and restart");
           }
           if (Files.notExists(directory)) {
-            log.warn(
-                Audience.pick(
-                    "A ZooKeeper data directory was deleted; creating it again. In an ensemble, check"
-                        + " that myid still exists dir={}",
-                    "The metadata directory was deleted; creating it again dir={}"),
-                directory);
+            log.warn(Fault.DATA_DIR_DELETED.text() + " dir={}", directory);
             DurableFileOps.createDirectory(directory);
           }
         });

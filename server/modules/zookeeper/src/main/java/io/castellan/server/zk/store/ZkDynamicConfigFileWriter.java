@@ -4,7 +4,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.PendingReconfigFile;
 import io.castellan.server.config.ZkDynamicConfigFile;
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
@@ -107,12 +107,7 @@ public final class ZkDynamicConfigFileWriter {
       return false;
     }
     if (!found.contains(membership)) {
-      log.warn(
-          Audience.pick(
-              "Saving the new ensemble config in dataDir because it could not be saved next to zoo.cfg;"
-                  + " check that the config directory is writable file={}",
-              "Cannot save the list of the cluster's nodes; check that the data directory is writable file={}"),
-          fallbackFile);
+      log.warn(Fault.ENSEMBLE_CONFIG_UNWRITABLE.text() + " file={}", fallbackFile);
       new CheckpointFile(fallbackFile)
           .write(PendingReconfigFile.text(found.membership(), membership));
     }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.log.dir;
 
 import io.castellan.server.config.kraft.KraftMetaProperties;
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
@@ -54,13 +54,7 @@ public record MetaProperties(
     }
     boolean raft = version.equals(KraftMetaProperties.RAFT_VERSION);
     if (!raft && !version.equals("0") && !version.equals(KraftMetaProperties.VERSION)) {
-      throw StorageException.corrupt(
-          file,
-          "version: "
-              + version
-              + Audience.pick(
-                  " (expected: 0, 1 or castellan-1). Restore the file, or set log.dirs to a different directory",
-                  " (expected: 0). " + Audience.RESTORE_OR_REJOIN));
+      throw StorageException.corrupt(file, Fault.META_PROPERTIES_VERSION.text(version));
     }
     Map<String, String> otherProperties = new TreeMap<>();
     for (String key : properties.stringPropertyNames()) {
@@ -82,15 +76,7 @@ public record MetaProperties(
    * because it is the only safeguard against serving the logs of another broker or cluster.
    */
   private static StorageException corruptFileError(Path file, String problem) {
-    return StorageException.corrupt(
-        file,
-        "the file is empty or damaged ("
-            + problem
-            + Audience.pick(
-                "). Check that broker.id is set to the id that this directory was used with and that"
-                    + " zookeeper.connect names its cluster, then delete the file; it is written again at"
-                    + " the next start",
-                "). Delete " + file + "; it is written again at the next start"));
+    return StorageException.corrupt(file, Fault.META_PROPERTIES_DAMAGED.text(problem, file));
   }
 
   private static int brokerId(Properties properties, String key, Path file) {

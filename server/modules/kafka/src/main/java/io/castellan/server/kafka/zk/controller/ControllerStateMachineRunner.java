@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.zk.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.StalledOperationLogger;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects;
@@ -21,7 +22,6 @@ import io.castellan.server.kafka.zk.data.TopicZnode;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.logging.Audience;
 import io.castellan.zk.protocol.EventType;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -387,12 +387,7 @@ public final class ControllerStateMachineRunner
     if (!output.skippedLeaderCandidates().isEmpty()) {
       output.skippedLeaderCandidates().forEach(partition -> stats.onLossPrevented());
       log.warn(
-          "Leader election skipped replicas that may have lost records in an unclean shutdown. A"
-              + " partition with no other eligible replica stays offline until one returns; if none will, run "
-              + Audience.pick(
-                  "kafka-leader-election.sh --election-type unclean", "rabbitmqctl force_recovery")
-              + ", which loses the records that only they had count={}"
-              + " partitions={}",
+          Fault.REPLICAS_SKIPPED.text() + " count={} partitions={}",
           output.skippedLeaderCandidates().size(),
           output.skippedLeaderCandidates().stream().limit(MAX_LOGGED_PARTITIONS).toList());
     }

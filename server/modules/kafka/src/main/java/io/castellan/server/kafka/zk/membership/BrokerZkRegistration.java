@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.zk.membership;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
 import io.castellan.server.kafka.zk.data.LogDirEventZnode;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
@@ -192,16 +192,7 @@ final class BrokerZkRegistration {
           } else if (shouldWaitForExpiry(owner)) {
             pollTimer = lane.schedule(POLL_INTERVAL_MS, () -> checkOwner(done, onFailure));
           } else {
-            onFailure.accept(
-                "Cannot register broker ID "
-                    + brokerId
-                    + ": "
-                    + path
-                    + " is held by ZooKeeper session 0x"
-                    + Long.toHexString(owner)
-                    + Audience.pick(
-                        ". Stop the other broker with this ID, or set a different broker.id",
-                        ". Another node runs on a copy of this one's data directory. Stop one of them"));
+            onFailure.accept(Fault.BROKER_ID_IN_USE.text(brokerId, path, Long.toHexString(owner)));
           }
         });
   }

@@ -2,11 +2,11 @@ package io.castellan.server.kafka.zk.membership;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.BrokerIdentity;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.zk.data.ClusterIdZnode;
 import io.castellan.server.kafka.zk.data.KafkaPersistentZkPaths;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
@@ -69,13 +69,7 @@ final class KafkaClusterZnodeInitializer {
         false,
         result -> {
           if (result.error() == KeeperError.NO_NODE) {
-            onFailure.accept(
-                Audience.pick(
-                    "meta.properties has cluster.id "
-                        + storedClusterId
-                        + ", but ZooKeeper has no Kafka cluster. Check zookeeper.connect and its chroot. If ZooKeeper has lost its data, mount or restore its dataDir: deleting meta.properties lets the broker start, but does not bring the topics back",
-                    "The node has messages, but their cluster's metadata is missing. "
-                        + Audience.RESTORE_OR_REJOIN));
+            onFailure.accept(Fault.METADATA_MISSING.text(storedClusterId));
           } else {
             initialize(storedBrokerId, done);
           }

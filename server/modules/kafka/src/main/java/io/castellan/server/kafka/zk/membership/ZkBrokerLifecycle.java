@@ -13,6 +13,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.config.kraft.StandaloneController;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
@@ -668,9 +669,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
     private void warnOfOutage() {
       if (!closed) {
         log.warn(
-            Audience.pick(
-                "Cannot reconnect to ZooKeeper, so topics and leaders cannot change. Check that a majority of its servers runs. If they do, read their logs: a server that has lost its data refuses this broker until that is restored servers={}",
-                "Cannot reach the cluster's metadata, so leaders cannot change. Check that a majority of the nodes runs"),
+            Fault.ZOOKEEPER_UNREACHABLE.text() + " servers={}",
             membershipConfig.config().zooKeeper().servers());
       }
     }

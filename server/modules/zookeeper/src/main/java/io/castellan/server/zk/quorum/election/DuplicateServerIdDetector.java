@@ -1,6 +1,6 @@
 package io.castellan.server.zk.quorum.election;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -64,9 +64,6 @@ public final class DuplicateServerIdDetector {
       return null;
     }
     known.reportedMs = nowMs;
-    return Audience.pick(
-            "Duplicate server ID %d is used by both %s and %s. Give each server a unique myid",
-            "Node %d runs on both %s and %s, from copies of one data directory. Stop the copy")
-        .formatted(serverId, previous, host);
+    return Fault.DUPLICATE_SERVER_ID.text(serverId, previous, host);
   }
 }

@@ -2,8 +2,8 @@ package io.castellan.server.zk.quorum.election;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.net.Dialer;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
@@ -352,9 +352,7 @@ public final class ElectionConnectionManager implements AutoCloseable {
       if (!addresses.admits(peer)) {
         return "server " + peer + " is not in the ensemble config";
       } else if (peer == addresses.serverId()) {
-        return Audience.pick(
-            "the peer's myid duplicates this server's ID " + peer,
-            "a node runs on a copy of this one's data directory. Stop the copy");
+        return Fault.OWN_SERVER_ID.text("peer", peer);
       } else if (peer < addresses.serverId()) {
         InetSocketAddress address;
         try {

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.quorum.election;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -53,10 +53,7 @@ final class OneWayPeerDetector {
       return null;
     }
     unanswered.put(to, new UnansweredRequests(count, nowMs + REPORT_INTERVAL_MS));
-    return Audience.pick(
-            "Server %d accepts election connections but does not connect back. Check that server.%d in its config resolves to this host, and that no other server has myid %d",
-            "Node %d accepts connections but does not connect back. Check that it has the same cookie, has its data, and can reach this node's cluster port")
-        .formatted(to, serverId, serverId);
+    return Fault.ONE_WAY_PEER.text(to, serverId, serverId);
   }
 
   /**

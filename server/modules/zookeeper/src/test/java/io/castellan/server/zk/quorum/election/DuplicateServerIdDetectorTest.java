@@ -11,7 +11,7 @@ class DuplicateServerIdDetectorTest {
   @Test
   void reportsDuplicateServerIdOncePerMinute() {
     String expected =
-        "Duplicate server ID 2 is used by both b and a. Give each server a unique myid";
+        "Duplicate server ID 2 is used by both b and a. Give each server a unique myid fault=DUPLICATE_SERVER_ID";
     assertNull(duplicateIdDetector.onConnected(2, "a", 0));
     assertNull(duplicateIdDetector.onConnected(2, "b", 100));
     assertEquals(expected, duplicateIdDetector.onConnected(2, "a", 200));

@@ -13,7 +13,7 @@ class OneWayPeerDetectorTest {
   void logsErrorOncePerMinuteWhilePeerWithHigherIdDoesNotConnectBack() {
     String expected =
         "Server 3 accepts election connections but does not connect back. Check that server.1 in"
-            + " its config resolves to this host, and that no other server has myid 1";
+            + " its config resolves to this host, and that no other server has myid 1 fault=ONE_WAY_PEER";
     assertNull(detector.onConnectBackRequested(3, 0));
     assertNull(detector.onConnectBackRequested(3, OneWayPeerDetector.TIMEOUT_MS - 1));
     assertEquals(expected, detector.onConnectBackRequested(3, OneWayPeerDetector.TIMEOUT_MS));

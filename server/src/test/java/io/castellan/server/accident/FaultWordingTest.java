@@ -1,0 +1,28 @@
+package io.castellan.server.accident;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.amqpnode.RabbitWording;
+import io.castellan.server.fault.Fault;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class FaultWordingTest {
+  private static final Object[] FACTS = {1, 2, 3, 4, 5, 6, 7, 8};
+
+  @ParameterizedTest
+  @EnumSource
+  void rabbitWordingNamesNoToolOrKeyOfApache(Fault fault) {
+    assertTrue(fault.text(FACTS).endsWith(" fault=" + fault));
+    RabbitRemedies.checkWording(RabbitWording.template(fault).formatted(FACTS));
+  }
+
+  @Test
+  void factsStayText() {
+    assertEquals(
+        "Duplicate server ID 1 is used by both %n and {}. Give each server a unique myid fault=DUPLICATE_SERVER_ID",
+        Fault.DUPLICATE_SERVER_ID.text(1, "%n", "{}"));
+  }
+}
