@@ -5,6 +5,7 @@ import io.castellan.server.amqpnode.RabbitWording;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.fault.Fault;
+import io.castellan.server.inspect.InspectCommand;
 import io.castellan.server.logging.Audience;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.logging.Logging;
@@ -78,11 +79,19 @@ public final class Castellan {
         }
         return;
       }
+      if (!args.isEmpty() && InspectCommand.NAMES.contains(args.get(0))) {
+        System.exit(
+            InspectCommand.run(
+                args,
+                System.getenv(),
+                LogSetup.systemProperties(),
+                line -> System.out.println(LogMessageEscaper.escape(line))));
+      }
       if (args.isEmpty() || !List.of("run", "check").contains(args.get(0))) {
         throw new ConfigException(
             "castellan: "
                 + (args.isEmpty() ? "no command given" : "unknown command " + args.get(0))
-                + ". The commands are run and check");
+                + ". The commands are run, check, inspect and accept-loss");
       }
       ServerCommandLineOptions commandLine =
           ServerCommandLineOptions.parse(args.subList(1, args.size()));

@@ -1,0 +1,64 @@
+package io.castellan.server.inspect;
+
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.kraft.KraftProperties;
+import io.castellan.server.startup.ServerConfig;
+import io.castellan.server.storage.DirectoryReport;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Finds a node's directories, and asks the server that owns each for its report. */
+final class NodeReports {
+  private NodeReports() {}
+
+  static List<DirectoryReport> of(ServerConfig config) {
+    List<DirectoryReport> reports = new ArrayList<>();
+    ZooCfg zooKeeper = config.localZooKeeper();
+    if (zooKeeper != null) {
+      reports.addAll(zooKeeper(zooKeeper.disk().dataDir(), zooKeeper.disk().dataLogDir()));
+    }
+    if (config.kraft() != null) {
+      KraftProperties.directories(config.kraft().settings())
+          .forEach(path -> reports.addAll(kafka(path)));
+    } else if (config.broker() != null) {
+      config.broker().logs().dirs().forEach(path -> reports.addAll(kafka(path)));
+    }
+    return reports;
+  }
+
+  /** Recognizes each directory by its files. ZooKeeper's dataDir precedes its dataLogDir. */
+  static List<DirectoryReport> of(List<Path> directories) {
+    List<DirectoryReport> reports = new ArrayList<>();
+    for (int i = 0; i < directories.size(); i++) {
+      Path path = directories.get(i);
+      Path amqp = path.resolve("castellan");
+      if (Files.exists(amqp.resolve("node.properties"))) {
+        reports.addAll(zooKeeper(amqp.resolve("metadata"), amqp.resolve("metadata")));
+        reports.addAll(kafka(amqp.resolve("logs")));
+      } else if (Files.exists(path.resolve("version-2")) || Files.exists(path.resolve("myid"))) {
+        boolean hasLogDir =
+            i + 1 < directories.size()
+                && Files.notExists(directories.get(i + 1).resolve("meta.properties"));
+        reports.addAll(zooKeeper(path, hasLogDir ? directories.get(++i) : path));
+      } else {
+        reports.addAll(kafka(path));
+      }
+    }
+    return reports;
+  }
+
+  private static List<DirectoryReport> zooKeeper(Path dataDir, Path dataLogDir) {
+    return List.of(
+        new DirectoryReport(
+            dataDir,
+            "ZooKeeper's data directory",
+            List.of("The transaction log is in " + dataLogDir + "."),
+            List.of()));
+  }
+
+  private static List<DirectoryReport> kafka(Path directory) {
+    return List.of(new DirectoryReport(directory, "log directory", List.of(), List.of()));
+  }
+}
