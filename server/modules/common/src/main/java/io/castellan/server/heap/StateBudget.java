@@ -25,6 +25,9 @@ public final class StateBudget {
   /** The share of the limit from which the log and the console warn. */
   public static final double WARNING_SHARE = 0.7;
 
+  /** Just below the share at which the largest kind is first refused. */
+  private static final double FULL_SHARE = 0.9;
+
   /** After a warning, the next one needs the usage to fall below this share first. */
   private static final double RECOVERED_SHARE = 0.6;
 
@@ -98,6 +101,11 @@ public final class StateBudget {
 
   public long used(StateKind kind) {
     return usage(kind).bytes.get();
+  }
+
+  /** Returns whether new state is refused, or is about to be. */
+  public boolean isFull() {
+    return used() >= limit * FULL_SHARE;
   }
 
   /** Returns how often this kind of state was refused room. */

@@ -38,8 +38,6 @@ import org.slf4j.LoggerFactory;
  * The broker's storage layer: the logs and replicas, and the background work on them (retention,
  * flushing, compaction and moves between log directories).
  *
- * @param stallDetector detects blocked disks; null if there is only one log directory, because then
- *     there is no other directory to protect
  * @param cleaner null if compaction is disabled
  */
 record BrokerStorageLayer(
@@ -47,7 +45,7 @@ record BrokerStorageLayer(
     ReplicaManager replicaManager,
     ReplicaAlterLogDirsManager mover,
     @Nullable LogCleaner cleaner,
-    @Nullable LogDirStallDetector stallDetector,
+    LogDirStallDetector stallDetector,
     BrokerThreadCounts sizing) {
   private static final Logger log = LoggerFactory.getLogger(BrokerStorageLayer.class);
 
@@ -134,33 +132,32 @@ record BrokerStorageLayer(
               + " log.cleaner.enable and log.cleaner.threads");
     }
     runtime.add(mover);
-    LogDirStallDetector stallDetector = null;
-    if (online.size() > 1) {
-      stallDetector =
-          new LogDirStallDetector(logManager, runtime.maintenanceLane(), limits.stallTimeoutMs());
-      if (cleaner != null) {
-        stallDetector.onChange(cleaner::onStalledLanesChanged);
-        cleaner.probeDisksEvery(limits.stallTimeoutMs());
-      }
-      stallDetector.start();
+    // With a single directory, the maintenance lane writes to it.
+    Lane watcher = online.size() > 1 ? runtime.maintenanceLane() : lifecycle.metadataCache().lane();
+    LogDirStallDetector stallDetector =
+        new LogDirStallDetector(logManager, watcher, limits.stallTimeoutMs());
+    if (online.size() == 1) {
+      stallDetector.ignoreCheckpointLane();
+    } else if (cleaner != null) {
+      stallDetector.onChange(cleaner::onStalledLanesChanged);
+      cleaner.probeDisksEvery(limits.stallTimeoutMs());
     }
+    stallDetector.start();
     return new BrokerStorageLayer(
         logManager, replicaManager, mover, cleaner, stallDetector, sizing);
   }
 
   /** Registers a listener for the number of lanes that are blocked by a stalled disk. */
   void onStalledLanesChanged(IntConsumer listener) {
-    if (stallDetector != null) {
-      stallDetector.onChange(listener);
-    }
+    stallDetector.onChange(listener);
   }
 
   /**
    * Wraps the code that applies LeaderAndIsr and StopReplica requests, so that their responses do
-   * not wait for a stalled disk.
+   * not wait for one of several disks.
    */
   ReplicaStateChangeApplier withStallProtection(ReplicaStateChangeApplier applier) {
-    return stallDetector == null
+    return directories().online().size() == 1
         ? applier
         : StalledDiskGuard.wrap(applier, replicaManager, stallDetector);
   }

@@ -8,6 +8,7 @@ import io.castellan.server.config.StartupTopicSpec;
 import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.heap.StateBudget;
+import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumDescriber;
 import io.castellan.server.kafka.handler.produce.TxnVerifyingBatchAppender;
 import io.castellan.server.kafka.log.dir.StrayLog;
@@ -42,6 +43,7 @@ import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.SharedPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -526,6 +528,23 @@ public final class KafkaBroker implements AutoCloseable {
     PartitionHandle hosted =
         dataLayers == null ? null : dataLayers.storage.partitions().find(topic, partition);
     return remoteLogs == null || hosted == null ? null : remoteLogs.remoteBytes(hosted);
+  }
+
+  /**
+   * Returns what keeps this broker from a part of its work now. It is cheap, does no I/O, and is
+   * callable from any thread.
+   */
+  public List<LocalFault> faults() {
+    DataLayers data = Objects.requireNonNull(dataLayers, "The broker has not started");
+    List<LocalFault> faults = new ArrayList<>(data.storage.logManager().faults());
+    LocalFault metadata = lifecycle().metadataFault();
+    if (metadata != null) {
+      faults.add(metadata);
+    }
+    if (StateBudget.PROCESS.isFull()) {
+      faults.add(new LocalFault(LocalFault.Kind.STATE_FULL, null));
+    }
+    return faults;
   }
 
   /** Returns the broker's metrics. */

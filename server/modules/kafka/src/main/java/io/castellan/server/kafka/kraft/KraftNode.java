@@ -290,6 +290,11 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
   }
 
   @Override
+  public Lane lane() {
+    return lane;
+  }
+
+  @Override
   public PreviousRun previousRun() {
     return previousRun;
   }

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.membership;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
@@ -21,6 +22,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The broker's life cycle in its cluster, and its only way to the metadata store. Thread-safe.
@@ -155,6 +157,11 @@ public interface BrokerLifecycle extends AutoCloseable {
 
   /** Returns whether the broker is connected to the store. */
   boolean isConnected();
+
+  /** Returns what on this node keeps the broker from following the metadata, or null. */
+  default @Nullable LocalFault metadataFault() {
+    return null;
+  }
 
   /**
    * Returns a future for whether the cluster image has caught up with what the store holds now.

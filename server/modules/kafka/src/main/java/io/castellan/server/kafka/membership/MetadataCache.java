@@ -177,4 +177,9 @@ public final class MetadataCache {
     brokerId = id;
     image = ClusterImage.empty(clusterId);
   }
+
+  /** Returns the controller lane, which owns the cache and does not wait for the logs. */
+  public Lane lane() {
+    return lane;
+  }
 }

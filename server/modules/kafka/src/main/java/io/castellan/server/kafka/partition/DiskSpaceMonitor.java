@@ -1,13 +1,17 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.fault.Fault;
+import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,10 +34,17 @@ final class DiskSpaceMonitor {
 
   private static final long DESCRIPTOR_LOG_INTERVAL_MS = 30_000;
 
+  /** Free space says nothing of quotas, inodes or descriptors, so a file is written as a test. */
+  private static final String PROBE_FILE = "castellan.probe.tmp";
+
+  private static final int PROBE_BYTES = 64 << 10;
+
   private final Path directory;
   private final AtomicLong nextDescriptorLogMs = new AtomicLong(Long.MIN_VALUE);
   private final AtomicBoolean full = new AtomicBoolean();
-  private final AtomicLong nextRetryMs = new AtomicLong();
+  private final AtomicLong nextRetryMs = new AtomicLong(Long.MIN_VALUE);
+  private volatile boolean outOfDescriptors;
+  private volatile @Nullable FileStore store;
 
   DiskSpaceMonitor(Path directory) {
     this.directory = directory;
@@ -41,11 +52,12 @@ final class DiskSpaceMonitor {
 
   /** Records a write that failed for lack of disk space or file descriptors. */
   void onDiskFull(StorageException cause, long monotonicMs) {
+    nextRetryMs.set(monotonicMs + RETRY_MS);
     if (cause.isOutOfDescriptors()) {
+      outOfDescriptors = true;
       onOutOfDescriptors(cause, monotonicMs);
       return;
     }
-    nextRetryMs.set(monotonicMs + RETRY_MS);
     if (full.compareAndSet(false, true)) {
       log.error(
           "Log directory is full; produce requests are rejected until disk space is freed, and"
@@ -100,9 +112,60 @@ final class DiskSpaceMonitor {
     return true;
   }
 
+  /** Returns what the last write has shown, or null if it worked. */
+  LocalFault.@Nullable Kind fault() {
+    if (full.get()) {
+      return LocalFault.Kind.DISK_FULL;
+    }
+    return outOfDescriptors ? LocalFault.Kind.NO_DESCRIPTORS : null;
+  }
+
+  /** Keeps {@link #fault} current while nothing is appended. Call it on a lane that may block. */
+  void watch(Lane lane) {
+    lane.schedule(
+        RETRY_MS,
+        () -> {
+          check(lane.clock().monotonicMs());
+          watch(lane);
+        });
+  }
+
+  void check(long monotonicMs) {
+    boolean mayHaveChanged =
+        full.get() ? hasMinFreeSpace() : outOfDescriptors || !hasMinFreeSpace();
+    if (mayHaveChanged && monotonicMs >= nextRetryMs.get()) {
+      probe(monotonicMs);
+    }
+  }
+
+  private void probe(long monotonicMs) {
+    Path file = directory.resolve(PROBE_FILE);
+    try {
+      try {
+        Files.write(file, new byte[PROBE_BYTES]);
+      } finally {
+        Files.deleteIfExists(file);
+      }
+    } catch (IOException e) {
+      StorageException failure = StorageException.failed("write to", directory, e);
+      if (failure.isFull()) {
+        onDiskFull(failure, monotonicMs);
+        return;
+      }
+      // Any other error is for the next append to report.
+    }
+    outOfDescriptors = false;
+    onWritten();
+  }
+
   private boolean hasMinFreeSpace() {
     try {
-      return Files.getFileStore(directory).getUsableSpace() >= MIN_FREE_BYTES;
+      FileStore known = store;
+      if (known == null) {
+        known = Files.getFileStore(directory);
+        store = known;
+      }
+      return known.getUsableSpace() >= MIN_FREE_BYTES;
     } catch (IOException e) {
       // The free space is unknown, so allow the append, which will report any disk error itself.
       return true;

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.fault.Fault;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneWatch;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -19,28 +20,19 @@ import org.slf4j.LoggerFactory;
  * detection protects the resources that all directories share, such as the memory for Produce
  * requests and the controller's connection.
  *
- * <p>Time is counted in checks, so that a pause of the whole JVM is not mistaken for a stall. Owned
- * by a lane that does not write to any log directory.
+ * <p>Owned by a lane that does not write to any log directory.
  */
 public final class LogDirStallDetector {
   private static final Logger log = LoggerFactory.getLogger(LogDirStallDetector.class);
-  static final int CHECKS_PER_TIMEOUT = 10;
-
-  /**
-   * A lane's progress counter when the stall detector last checked it, and the number of
-   * consecutive checks in which the counter has not changed.
-   */
-  private static final class LaneProgress {
-    long progressCount;
-    int checksWithoutProgress;
-  }
+  public static final int CHECKS_PER_TIMEOUT = 10;
 
   private final LogManager logManager;
   private final Lane lane;
   private final long timeoutMs;
-  private final Map<Lane, LaneProgress> progress = new HashMap<>();
+  private final Map<Lane, LaneWatch> watches = new HashMap<>();
   private final List<IntConsumer> changeListeners = new ArrayList<>();
   private final List<Runnable> stalledCheckListeners = new ArrayList<>();
+  private boolean watchesCheckpoints = true;
 
   /**
    * Creates a detector that is not running yet.
@@ -51,6 +43,11 @@ public final class LogDirStallDetector {
     this.logManager = logManager;
     this.lane = lane;
     this.timeoutMs = timeoutMs;
+  }
+
+  /** Call before {@link #start} if the checkpoint lane also waits for other things, such as DNS. */
+  public void ignoreCheckpointLane() {
+    watchesCheckpoints = false;
   }
 
   /** Starts the periodic checks. Thread-safe. */
@@ -84,7 +81,7 @@ public final class LogDirStallDetector {
   }
 
   private void check(LogDirStorage storage) {
-    boolean stalled = isBlocked(storage.lanes().checkpoints());
+    boolean stalled = watchesCheckpoints && isBlocked(storage.lanes().checkpoints());
     for (StorageLane owner : storage.usedStorageLanes()) {
       boolean blocked = isBlocked(owner.lane());
       owner.setStalled(blocked);
@@ -105,20 +102,12 @@ public final class LogDirStallDetector {
   }
 
   private boolean isBlocked(Lane watched) {
-    LaneProgress seen = progress.computeIfAbsent(watched, any -> new LaneProgress());
-    long progressCount = watched.progress();
-    seen.checksWithoutProgress =
-        watched.isBusy() && progressCount == seen.progressCount
-            ? Math.min(CHECKS_PER_TIMEOUT, seen.checksWithoutProgress + 1)
-            : 0;
-    seen.progressCount = progressCount;
-    return seen.checksWithoutProgress == CHECKS_PER_TIMEOUT;
+    return watches
+        .computeIfAbsent(watched, any -> new LaneWatch(watched, CHECKS_PER_TIMEOUT))
+        .check();
   }
 
   private int stalledLanes() {
-    return (int)
-        progress.values().stream()
-            .filter(seen -> seen.checksWithoutProgress == CHECKS_PER_TIMEOUT)
-            .count();
+    return (int) watches.values().stream().filter(LaneWatch::isBlocked).count();
   }
 }

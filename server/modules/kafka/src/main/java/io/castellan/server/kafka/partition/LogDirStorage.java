@@ -1,7 +1,9 @@
 package io.castellan.server.kafka.partition;
 
+import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The storage lanes, checkpoint writer and disk state of one log directory. Thread-safe. */
 final class LogDirStorage {
@@ -62,5 +64,12 @@ final class LogDirStorage {
 
   void setStalled(boolean stalled) {
     this.stalled = stalled;
+  }
+
+  /** Returns what keeps logs here from being appended to. A slow checkpoint alone does not. */
+  LocalFault.@Nullable Kind fault() {
+    return storageLanes.stream().anyMatch(StorageLane::isStalled)
+        ? LocalFault.Kind.DISK_STALLED
+        : diskSpace.fault();
   }
 }

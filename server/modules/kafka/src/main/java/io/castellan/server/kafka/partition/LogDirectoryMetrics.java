@@ -45,7 +45,7 @@ public final class LogDirectoryMetrics {
         .gauge(
             MetricDescriptor.of(
                 "castellan_log_directory_stalled",
-                "1 while a write to one of several log directories is blocked"),
+                "1 while a write to the log directory is blocked"),
             storage -> storage.isStalled() ? 1 : 0);
     registry.timer(
         new MBeanNamePrefix("kafka.log", "LogFlushStats")

@@ -116,6 +116,10 @@ public final class LogMaintenanceScheduler {
 
   /** Schedules the periodic tasks. Thread-safe, and may be called before the lane is started. */
   public void start() {
+    for (LogDirStorage storage : logManager.directoryStorages()) {
+      Lane checkpoints = storage.lanes().checkpoints();
+      checkpoints.execute(() -> storage.diskSpace().watch(checkpoints));
+    }
     lane.execute(
         () -> {
           schedulePeriodic(

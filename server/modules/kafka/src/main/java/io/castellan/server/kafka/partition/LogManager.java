@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogCheckpointOffsets;
 import io.castellan.server.kafka.log.PartitionLog;
@@ -152,6 +153,22 @@ public final class LogManager implements AutoCloseable {
       throw new IllegalStateException("No storage lane found for partition " + partition);
     }
     return placement;
+  }
+
+  /** Returns the faults of the log directories, at most one for each. It does no I/O. */
+  public List<LocalFault> faults() {
+    List<LocalFault> faults = new ArrayList<>();
+    directories
+        .offline()
+        .forEach(path -> faults.add(new LocalFault(LocalFault.Kind.DISK_FAILED, path)));
+    storages.forEach(
+        (directory, storage) -> {
+          LocalFault.Kind kind = storage.fault();
+          if (kind != null && !directories.isOffline(directory)) {
+            faults.add(new LocalFault(kind, directory.path()));
+          }
+        });
+    return faults;
   }
 
   public boolean hasStalledDirectory() {

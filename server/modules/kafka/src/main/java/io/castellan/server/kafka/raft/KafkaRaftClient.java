@@ -69,6 +69,11 @@ public final class KafkaRaftClient implements RaftClient {
   private long closeMs = RaftNode.NEVER;
   private long nextFullWarningMs;
 
+  /** The disk counts as full until a later commit, or until retries have long stopped failing. */
+  private volatile long fullUntilMs;
+
+  private long committedWhenFull;
+
   private KafkaRaftClient(
       RaftConfig config,
       MetadataLogReader.Contents files,
@@ -201,6 +206,11 @@ public final class KafkaRaftClient implements RaftClient {
   }
 
   @Override
+  public boolean isDiskFull() {
+    return nowMs() < fullUntilMs;
+  }
+
+  @Override
   public VoterSet voters() {
     return status.voters();
   }
@@ -273,6 +283,9 @@ public final class KafkaRaftClient implements RaftClient {
       fail(cause);
       return;
     }
+    fullUntilMs =
+        nowMs() + 2L * config.quorum().electionTimeoutMs() + config.quorum().fetchTimeoutMs();
+    committedWhenFull = node.committedOffset();
     if (nowMs() >= nextFullWarningMs) {
       nextFullWarningMs = nowMs() + FULL_WARNING_INTERVAL_MS;
       LOG.warn(
@@ -307,6 +320,9 @@ public final class KafkaRaftClient implements RaftClient {
     // The poll has flushed the log, so a controller neither records nor delivers as committed what
     // its own disk could still lose.
     log.onCommitted(node.committedOffset());
+    if (node.committedOffset() > committedWhenFull) {
+      fullUntilMs = 0;
+    }
     deliver();
     if (closeMs != RaftNode.NEVER && (node.isHandedOver() || nowMs() >= closeMs)) {
       close();

@@ -63,6 +63,9 @@ public interface RaftClient {
   /** Hands the leadership to another voter, if this node still leads the epoch. */
   void resign(int epoch);
 
+  /** Returns whether this node waits for disk space or a file descriptor. Thread-safe. */
+  boolean isDiskFull();
+
   /** Returns the latest voters, whether committed or not. Thread-safe. */
   VoterSet voters();
 

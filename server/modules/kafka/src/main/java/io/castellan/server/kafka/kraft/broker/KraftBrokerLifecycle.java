@@ -12,9 +12,11 @@ import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KraftSettings;
+import io.castellan.server.config.LogDirLimits;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.handler.config.ConfigResourceTypes;
 import io.castellan.server.kafka.handler.metadata.ApiVersionsHandler;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
@@ -30,6 +32,7 @@ import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.LogDirStallDetector;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.partition.ReplicaManager;
@@ -37,6 +40,7 @@ import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.store.AclStore;
 import io.castellan.server.kafka.store.MetadataStore;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneWatch;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
 import java.util.List;
@@ -79,6 +83,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   private final BrokerChannels channels;
   private final AppliedOffset applied;
   private final BrokerStore store;
+  private final LaneWatch quorumLane;
   private final AtomicBoolean publishQueued = new AtomicBoolean();
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
@@ -102,6 +107,11 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
     this.store = new BrokerStore(node::image, channels, applied, lane, state);
     store.configs().setNodeCheck(node.configCheck());
     cache.markForwarding();
+    this.quorumLane = new LaneWatch(node.lane(), LogDirStallDetector.CHECKS_PER_TIMEOUT);
+    long stallTimeoutMs = LogDirLimits.of(config.settings()).stallTimeoutMs();
+    lane.execute(
+        () ->
+            watchQuorumLane(Math.max(1, stallTimeoutMs / LogDirStallDetector.CHECKS_PER_TIMEOUT)));
     node.subscribe(this::queuePublish, () -> lane.execute(this::onLeaderChange));
   }
 
@@ -428,6 +438,21 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   @Override
   public boolean isConnected() {
     return session().isConnected();
+  }
+
+  private void watchQuorumLane(long intervalMs) {
+    quorumLane.check();
+    lane.schedule(intervalMs, () -> watchQuorumLane(intervalMs));
+  }
+
+  @Override
+  public @Nullable LocalFault metadataFault() {
+    if (quorumLane.isBlocked()) {
+      return new LocalFault(LocalFault.Kind.METADATA_STALLED, settings.metadataDir());
+    }
+    return node.controllers().raft().isDiskFull()
+        ? new LocalFault(LocalFault.Kind.METADATA_FULL, settings.metadataDir())
+        : null;
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MetricRegistry;
 import java.util.concurrent.CompletableFuture;
 
@@ -25,6 +26,9 @@ public interface MetadataSource {
    * changed.
    */
   void subscribe(Runnable onImage, Runnable onLeaderChange);
+
+  /** Returns the lane that writes the metadata log. */
+  Lane lane();
 
   ControllerFinder controllers();
 

@@ -1,0 +1,41 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.castellan.server.kafka.common.LocalFault;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DiskSpaceMonitorTest {
+  @TempDir Path root;
+
+  @ParameterizedTest
+  @CsvSource({"Disk quota exceeded,DISK_FULL", "Too many open files,NO_DESCRIPTORS"})
+  void faultEndsWithoutAnAppendButNotBeforeAWriteWorks(String error, LocalFault.Kind kind)
+      throws IOException {
+    FaultyDisk disk = FaultyDisk.over(root);
+    DiskSpaceMonitor monitor = new DiskSpaceMonitor(disk.root());
+    monitor.check(0);
+    assertEquals(0, disk.count(SimulatedFileOperation.changes()));
+
+    disk.failWhen(SimulatedFileOperation.of(SimulatedFileOperation.Kind.CREATE), error);
+    monitor.onDiskFull(StorageException.failed("append to", root, new IOException(error)), 0);
+    monitor.check(5_000);
+    assertEquals(kind, monitor.fault());
+
+    disk.heal();
+    monitor.check(10_000);
+    assertNull(monitor.fault());
+    try (var left = Files.list(root)) {
+      assertEquals(0, left.count());
+    }
+  }
+}
