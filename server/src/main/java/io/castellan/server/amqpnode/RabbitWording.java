@@ -61,6 +61,25 @@ public final class RabbitWording {
           "Node %s accepts connections but does not connect back. Check that it has the same cookie, has its data, and can reach this node's cluster port";
       case ENSEMBLE_CONFIG_UNWRITABLE ->
           "Cannot save the list of the cluster's nodes; check that the data directory is writable";
+      case TXN_LOG_MISSING ->
+          "The metadata log had reached %s, but now ends at %s. " + RESTORE_OR_REJOIN;
+      case WAITING_FOR_HISTORY ->
+          "This node has lost metadata, and waits for the others. Start them, or run %s";
+      case TXN_LOG_GAP ->
+          "transactions %s to %s are missing between this log and %s. " + RESTORE_OR_REJOIN;
+      case TXN_LOG_DAMAGED ->
+          "The last valid transaction before the damage is %s. " + RESTORE_OR_REJOIN;
+      case TXN_LOG_UNREADABLE ->
+          "No transaction in this log precedes the damage. " + RESTORE_OR_REJOIN;
+      case SNAPSHOT_MISSING ->
+          "found a transaction log but no snapshot in %s. " + RESTORE_OR_REJOIN;
+      case TRUNCATION_FAILED ->
+          "cannot truncate the transaction log to zxid %s because the log does not contain it; the previous zxid is %s. "
+              + RESTORE_OR_REJOIN;
+      case EPOCH_AHEAD ->
+          "currentEpoch %s is higher than the ensemble's epoch %s. If the other nodes were restored from a backup, stop them and put their current data directories back. To follow them instead, which may lose later messages and definitions, %s";
+      case TREE_REPLACED ->
+          "Saved a copy of this server's data tree, which is about to be replaced. That is routine after a crash, a long absence or a restore. If other nodes were restored from a backup by mistake, stop them and put their current data directories back";
       case SNAPSHOT_FAILED ->
           "Failed to write a snapshot; check the data directory and its free space";
       case DATA_FILES_DELETED ->

@@ -4,6 +4,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftProperties;
 import io.castellan.server.startup.ServerConfig;
 import io.castellan.server.storage.DirectoryReport;
+import io.castellan.server.zk.store.ZkDirectoryReport;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,12 +51,7 @@ final class NodeReports {
   }
 
   private static List<DirectoryReport> zooKeeper(Path dataDir, Path dataLogDir) {
-    return List.of(
-        new DirectoryReport(
-            dataDir,
-            "ZooKeeper's data directory",
-            List.of("The transaction log is in " + dataLogDir + "."),
-            List.of()));
+    return List.of(ZkDirectoryReport.of(dataDir, dataLogDir));
   }
 
   private static List<DirectoryReport> kafka(Path directory) {

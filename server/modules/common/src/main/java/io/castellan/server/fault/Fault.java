@@ -69,6 +69,24 @@ public enum Fault {
       "Saving the new ensemble config in dataDir because it could not be saved next to zoo.cfg; check that the config directory is writable"),
 
   // ZooKeeper's files
+  TXN_LOG_MISSING(
+      "The transaction log had reached zxid %s, but this server's data ends at %s, and its latest log is missing. Check dataLogDir and that its volume is mounted, and restart. If the log is lost for good, run %s"),
+  WAITING_FOR_HISTORY(
+      "This server has lost transactions, and waits for a leader that has them. Start the other servers, or put its dataLogDir back and restart it. If too few servers with their logs are left to elect a leader, run %s"),
+  TXN_LOG_GAP(
+      "transactions %s to %s are missing between this log and %s. Restore dataDir and dataLogDir from one backup or, to resync while the other servers have a leader, %s"),
+  TXN_LOG_DAMAGED(
+      "The last valid transaction before the damage is %s; zkTxnLogToolkit.sh -c writes a copy of the log truncated there"),
+  TXN_LOG_UNREADABLE(
+      "No transaction in this log precedes the damage. To accept the loss, move it and later logs away"),
+  SNAPSHOT_MISSING(
+      "found a transaction log but no snapshot in %s. Check dataDir, and that its volume is mounted. If there is no snapshot to restore and the logs were never purged, set zookeeper.snapshot.trust.empty=true to recover from them alone. To start empty instead, or to resync while the other servers have a leader, run %s"),
+  TRUNCATION_FAILED(
+      "cannot truncate the transaction log to zxid %s because the log does not contain it; the previous zxid is %s. Move this server's version-2 directories away to resync it from the leader"),
+  EPOCH_AHEAD(
+      "currentEpoch %s is higher than the ensemble's epoch %s. If this data directory belongs to another ensemble, %s to resync from the leader. If the other servers have lost their data instead, keep it: it may be the only copy. Stop them, move their version-2 directories away, and start this server first"),
+  TREE_REPLACED(
+      "Saved a copy of this server's data tree, which is about to be replaced. That is routine after a crash, a long absence or a restore. If znodes are missing because the other servers were wiped or restored, stop all servers, move their version-2 directories away, and give each the copy as version-2/%s in its dataDir"),
   SNAPSHOT_FAILED("Failed to write a snapshot; check dataDir and its free space"),
   DATA_FILES_DELETED(
       "Files that ZooKeeper needs for a restart were deleted; writing a new snapshot from memory. Remove old files only with autopurge or zkCleanup.sh"),

@@ -447,7 +447,11 @@ public final class ZooKeeperServer implements AutoCloseable {
         new QuorumPeer(
             ensemble,
             peerConfig,
-            new ZabDiskActionExecutor(ensemble, lanes.snapshot(), store),
+            new ZabDiskActionExecutor(
+                ensemble,
+                lanes.snapshot(),
+                store,
+                storage.directories().isLogVerified(storage.tree())),
             historyLane,
             new QuorumPeerRoleFactory(
                 ensemble, peerConfig, storage.committedLog(), pipeline.preparerFactory()),

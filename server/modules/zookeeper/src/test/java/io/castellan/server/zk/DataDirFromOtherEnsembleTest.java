@@ -147,7 +147,7 @@ class DataDirFromOtherEnsembleTest {
       Await.strictly("the majority's data", () -> children(ensemble, 3).contains("new-0"));
 
       Matcher advice =
-          Pattern.compile("the copy as (\\S+) in its dataDir file=(.*)")
+          Pattern.compile("the copy as (\\S+) in its dataDir fault=TREE_REPLACED file=(.*)")
               .matcher(log.lines().get(0));
       assertTrue(advice.find());
       byte[] copy = Files.readAllBytes(Path.of(advice.group(2)));

@@ -28,6 +28,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +45,7 @@ public final class TestEnsemble implements AutoCloseable {
   private final Map<String, String> properties = new HashMap<>();
   private final Set<Long> unlisted = new HashSet<>();
   private boolean deadAddresses;
+  private boolean separateLogs;
   private final Map<Long, Integer> proxyPorts = new HashMap<>();
   private final Map<Long, NettyTransport> transports = new TreeMap<>();
   private final Map<Long, ZooKeeperServer> servers = new TreeMap<>();
@@ -147,6 +150,31 @@ public final class TestEnsemble implements AutoCloseable {
     return line.replace("127.0.0.1", "127.0.0.9") + "|" + line;
   }
 
+  /** Gives each server a dataLogDir of its own. */
+  TestEnsemble withSeparateLogs() {
+    separateLogs = true;
+    return this;
+  }
+
+  Path logDir(long id) {
+    return separateLogs ? directory.resolve("log" + id) : dataDir(id);
+  }
+
+  /** Creates a znode through a server, and closes the session. */
+  void create(long id, String path) throws Exception {
+    ZooKeeper client = client(id);
+    client.create(path, null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+    client.close();
+  }
+
+  /** Returns the sorted names of the znodes that clients have created below a server's root. */
+  List<String> znodes(long id) throws Exception {
+    ZooKeeper client = client(id);
+    List<String> names = client.getChildren("/", false);
+    client.close();
+    return names.stream().filter(name -> !name.equals("zookeeper")).sorted().toList();
+  }
+
   Path dataDir(long id) {
     return directory.resolve("server" + id);
   }
@@ -176,15 +204,26 @@ public final class TestEnsemble implements AutoCloseable {
         });
     Map<String, String> defaults =
         Map.of(
-            "dataDir", dataDir(id).toString(),
-            "clientPort", String.valueOf(clientPorts.get(id)),
-            "clientPortAddress", "127.0.0.1",
-            "tickTime", String.valueOf(TICK_MS),
-            "initLimit", "50",
-            "syncLimit", "20",
-            "preAllocSize", "64",
-            "maxClientCnxns", "0",
-            "4lw.commands.whitelist", "*");
+            "dataDir",
+            dataDir(id).toString(),
+            "dataLogDir",
+            logDir(id).toString(),
+            "clientPort",
+            String.valueOf(clientPorts.get(id)),
+            "clientPortAddress",
+            "127.0.0.1",
+            "tickTime",
+            String.valueOf(TICK_MS),
+            "initLimit",
+            "50",
+            "syncLimit",
+            "20",
+            "preAllocSize",
+            "64",
+            "maxClientCnxns",
+            "0",
+            "4lw.commands.whitelist",
+            "*");
     defaults.forEach(config::putIfAbsent);
     NettyTransport transport = NettyTransport.open("test-io-" + id, 1);
     transports.put(id, transport);

@@ -5,11 +5,13 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
+import io.castellan.server.zk.store.TxnLogWitness.LostLog;
 import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.election.ElectionStep;
 import io.castellan.server.zk.zab.election.FastLeaderElection;
 import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
 import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
+import io.castellan.server.zk.zab.election.Vote;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
@@ -84,10 +86,12 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   }
 
   private FastLeaderElectionCandidate candidateState() {
+    LostLog lost = storage.lostLog();
     return new FastLeaderElectionCandidate(
         config.quorumConfig().quorumVerifier(),
         pipeline.tree().lastZxid(),
         storage.currentEpoch(),
+        lost == null ? 0 : lost.maxZxid(),
         quorumConfig.isObserver(),
         quorumConfig.configText());
   }
@@ -118,6 +122,10 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
    */
   boolean wasLookingSince(long serverId, long sinceMs) {
     return election.wasLookingSince(serverId, sinceMs);
+  }
+
+  boolean maySupport(Vote candidate) {
+    return election.maySupport(candidate);
   }
 
   /** Starts an election. */

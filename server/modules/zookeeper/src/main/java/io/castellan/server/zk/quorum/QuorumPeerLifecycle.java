@@ -1,12 +1,14 @@
 package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.ZooRoles;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logging.StartupProgress;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.store.TxnLogWitness.LostLog;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.zab.QuorumPeerLogPosition;
 import io.castellan.server.zk.zab.WrongEnsembleDataDetector;
@@ -42,6 +44,10 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
    * The delay before retrying after a leader proposed an epoch below this server's currentEpoch.
    */
   private static final int STALE_LEADER_BACKOFF_MS = 1000;
+
+  private static final int LOSS_CHECK_MS = 1000;
+  private static final int CHECKS_BEFORE_REMINDER = 5;
+  private static final int CHECKS_PER_REMINDER = 30;
 
   private final Lane lane;
   private final ZkWritePipeline pipeline;
@@ -112,12 +118,32 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     metrics.onLooking();
     lookingSinceMs = nowMs();
     connections.setAcceptMode(ZabConnectionManager.AcceptMode.HOLDING);
-    if (roleConfig.readOnlyMode()) {
+    if (storage.lostLog() != null) {
+      awaitHistory(++roleGeneration, 0);
+    } else if (roleConfig.readOnlyMode()) {
       long startGeneration = ++roleGeneration;
       long timeoutMs = Math.max(MIN_READ_ONLY_DELAY_MS, config.timeouts().tickMs());
       lane.schedule(timeoutMs, () -> serveReadOnly(startGeneration));
     }
     electionDriver.lookForLeader();
+  }
+
+  /** Says why a server without its log has no leader, and goes on if the loss is accepted. */
+  private void awaitHistory(long startGeneration, int checks) {
+    if (startGeneration != roleGeneration) {
+      return;
+    }
+    LostLog lost = storage.lostLog();
+    if (lost == null) {
+      log.warn("The loss of the transaction log was accepted, so this server votes again");
+      lookForLeader();
+      return;
+    }
+    if (checks % CHECKS_PER_REMINDER == CHECKS_BEFORE_REMINDER) {
+      log.error("{}", Fault.WAITING_FOR_HISTORY.text(lost.acceptCommand()));
+    }
+    storage.checkLossAccepted(
+        () -> lane.schedule(LOSS_CHECK_MS, () -> awaitHistory(startGeneration, checks + 1)));
   }
 
   private void serveReadOnly(long startGeneration) {
@@ -157,6 +183,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     long startGeneration = roleGeneration;
     storage.readDiskState(
         config.serverId(),
+        !electionDriver.maySupport(result.vote()),
         diskState -> {
           if (startGeneration == roleGeneration && !electionDriver.isLooking()) {
             startRole(result, diskState);

@@ -5,6 +5,7 @@ import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.store.DiffSyncTxnLogReader;
 import io.castellan.server.zk.store.QuorumPeerStorage;
+import io.castellan.server.zk.store.TxnLogWitness.LostLog;
 import io.castellan.server.zk.store.ZabEpochFiles;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
@@ -32,6 +33,7 @@ public final class ZabDiskActionExecutor {
   private long acceptedEpoch;
   private long currentEpoch;
   private boolean needsFullSync;
+  private @Nullable LostLog lostLog;
 
   /** The tree before the first transaction that did not fit it, until a full sync. */
   private @Nullable ZkSnapshotContents diverged;
@@ -41,13 +43,16 @@ public final class ZabDiskActionExecutor {
    *
    * @param snapshotLane writes snapshots
    * @param store the data directories, not yet in use by any other thread
+   * @param logVerified see {@link ZabEpochFiles#recover}
    */
   public ZabDiskActionExecutor(
-      ZkWritePipeline pipeline, Lane snapshotLane, QuorumPeerStorage store) {
+      ZkWritePipeline pipeline, Lane snapshotLane, QuorumPeerStorage store, boolean logVerified) {
     this.pipeline = pipeline;
     this.snapshotLane = snapshotLane;
     this.store = store;
-    ZabEpochFiles.Epochs epochs = store.epochs().recover(pipeline.tree().lastZxid());
+    store.giveUpIfAccepted(pipeline.tree().lastZxid());
+    this.lostLog = store.witness().loss();
+    ZabEpochFiles.Epochs epochs = store.epochs().recover(pipeline.tree().lastZxid(), logVerified);
     this.acceptedEpoch = epochs.accepted();
     this.currentEpoch = epochs.current();
   }
@@ -73,6 +78,23 @@ public final class ZabDiskActionExecutor {
     return currentEpoch;
   }
 
+  /** Returns what this server has lost, until it has a leader's history. */
+  @Nullable LostLog lostLog() {
+    return lostLog;
+  }
+
+  /** Looks whether the operator has accepted the loss, and then runs {@code next}. */
+  void checkLossAccepted(Runnable next) {
+    long lastZxid = pipeline.tree().lastZxid();
+    Runnable onAccepted =
+        () -> {
+          lostLog = null;
+          currentEpoch = Zxid.epoch(lastZxid);
+        };
+    pipeline.onLogLane(
+        () -> store.giveUpIfAccepted(lastZxid) ? onAccepted : ZabDiskActionExecutor::noOp, next);
+  }
+
   /**
    * Returns the error to report when this server's data directory belongs to another ensemble.
    *
@@ -88,7 +110,7 @@ public final class ZabDiskActionExecutor {
    *
    * @param next receives them on the ensemble lane
    */
-  void readDiskState(long serverId, Consumer<QuorumPeerLogPosition> next) {
+  void readDiskState(long serverId, boolean abstains, Consumer<QuorumPeerLogPosition> next) {
     pipeline.onLogLane(
         () -> {
           long oldestZxid = store.oldestZxid();
@@ -100,7 +122,8 @@ public final class ZabDiskActionExecutor {
                       currentEpoch,
                       pipeline.tree().lastZxid(),
                       oldestZxid,
-                      needsFullSync));
+                      needsFullSync || lostLog != null,
+                      abstains));
         },
         ZabDiskActionExecutor::noOp);
   }
@@ -128,8 +151,12 @@ public final class ZabDiskActionExecutor {
     } else if (action instanceof ZabAction.WriteCurrentEpoch write) {
       pipeline.onLogLane(
           () -> {
+            store.witness().onComplete(); // The leader's history is on disk.
             store.epochs().writeCurrentEpoch(write.epoch());
-            return () -> currentEpoch = write.epoch();
+            return () -> {
+              currentEpoch = write.epoch();
+              lostLog = null;
+            };
           },
           next);
     } else if (action instanceof ZabAction.TruncateTo truncate) {

@@ -1,8 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.storage.CheckpointFile;
-import io.castellan.server.storage.StorageException;
-import io.castellan.server.storage.TextChecksum;
+import io.castellan.server.storage.StateFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -10,22 +8,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the files that a restart would need: the newest snapshot and the logs with later
  * transactions. Thread-safe; the txnlog and snapshot lanes report to it once per file.
  */
 final class MissingZkDataFileDetector {
-  private static final Logger log = LoggerFactory.getLogger(MissingZkDataFileDetector.class);
-  private static final long STILL_OPEN = Long.MAX_VALUE;
 
-  /**
-   * The name of the file that holds {@link #lostThroughZxid} as a decimal number. The file exists
-   * only after a transaction log was lost.
-   */
-  private static final String GAP_FILE = "castellan.log-gap";
+  private static final long STILL_OPEN = Long.MAX_VALUE;
 
   /** For each transaction log file, an upper bound on the zxids that it contains. */
   private final Map<Path, Long> lastZxids = new HashMap<>();
@@ -40,7 +30,8 @@ final class MissingZkDataFileDetector {
   synchronized void rescan(ZkDataDirLayout layout, long lastZxid) {
     lastZxids.clear();
     snapshot = null;
-    lostThroughZxid = Math.min(lastZxid, Math.max(lostThroughZxid, readGap(layout)));
+    onLost(StoredZxid.GAP.get(StateFile.read(layout.logDirectory())));
+    lostThroughZxid = Math.min(lastZxid, lostThroughZxid);
     List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     for (int i = 0; i < logs.size(); i++) {
       long bound = i + 1 < logs.size() ? logs.get(i + 1).zxid() - 1 : lastZxid;
@@ -54,6 +45,11 @@ final class MissingZkDataFileDetector {
     }
   }
 
+  /** Notes that the logs lack transactions up to this zxid. */
+  synchronized void onLost(long zxid) {
+    lostThroughZxid = Math.max(lostThroughZxid, zxid);
+  }
+
   synchronized void onLogOpened(Path file) {
     lastZxids.put(file, STILL_OPEN);
   }
@@ -65,7 +61,7 @@ final class MissingZkDataFileDetector {
       lastZxids.put(file, lastZxid);
     }
     if (Files.notExists(file)) {
-      lostThroughZxid = Math.max(lostThroughZxid, lastZxid);
+      onLost(lastZxid);
     }
   }
 
@@ -87,7 +83,7 @@ final class MissingZkDataFileDetector {
           if (Files.notExists(file)) {
             missing.add(file);
             if (lastZxid != STILL_OPEN) {
-              lostThroughZxid = Math.max(lostThroughZxid, lastZxid);
+              onLost(lastZxid);
             }
           }
         });
@@ -104,32 +100,9 @@ final class MissingZkDataFileDetector {
    */
   void storeGap(ZkDataDirLayout layout) {
     long zxid = lostThroughZxid();
-    if (zxid > 0 && zxid != readGap(layout)) {
-      gapFile(layout).write(TextChecksum.append(zxid + "\n"));
+    if (zxid > 0) {
+      StoredZxid.GAP.save(StateFile.read(layout.logDirectory()), zxid);
     }
-  }
-
-  /**
-   * Reads the zxid up to which transaction logs were lost, or 0 if no loss was recorded. If the
-   * file that records it is corrupt, returns {@link Long#MAX_VALUE}, because the gap in the logs
-   * may then be anywhere.
-   */
-  private static long readGap(ZkDataDirLayout layout) {
-    CheckpointFile file = gapFile(layout);
-    String text = file.read();
-    try {
-      return text == null ? 0 : Long.parseLong(TextChecksum.verify(text, file.path()).trim());
-    } catch (NumberFormatException | StorageException e) {
-      log.warn(
-          "The file that marks a gap in the ZooKeeper transaction logs is corrupt; lagging"
-              + " followers will be synced with a snapshot instead of from older logs file={}",
-          file.path());
-      return Long.MAX_VALUE;
-    }
-  }
-
-  private static CheckpointFile gapFile(ZkDataDirLayout layout) {
-    return new CheckpointFile(layout.logDirectory().resolve(GAP_FILE));
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -57,6 +57,24 @@ public final class QuorumPeerStorage {
     return epochs;
   }
 
+  public TxnLogWitness witness() {
+    return witness;
+  }
+
+  /**
+   * Goes on without the lost transactions if the operator has accepted that, and returns whether.
+   * The server can no longer claim the history of its currentEpoch, so that falls to the epoch of
+   * its data.
+   */
+  public boolean giveUpIfAccepted(long lastZxid) {
+    if (witness.loss() == null || !witness.isLossAccepted()) {
+      return false;
+    }
+    epochs.writeCurrentEpoch(Zxid.epoch(lastZxid));
+    witness.onComplete();
+    return true;
+  }
+
   /**
    * Returns a reader of the transaction log for sending DIFF syncs to learners.
    *
@@ -108,11 +126,9 @@ public final class QuorumPeerStorage {
       return;
     }
     log.warn(
-        "Saved a copy of this server's data tree, which the leader's is about to replace. That is routine after a crash or a long absence."
-            + Audience.pick(
-                " If znodes are missing because the other servers were wiped or restored, stop all servers, move their version-2 directories away, and give each the copy as version-2/{} in its dataDir file={}",
-                " If other nodes were restored from a backup by mistake, stop them and put their current data directories back snapshot={} file={}"),
-        layout.snapshot(own.zxid(), snapshotConfig.compression()).getFileName(),
+        "{} file={}",
+        Fault.TREE_REPLACED.text(
+            layout.snapshot(own.zxid(), snapshotConfig.compression()).getFileName()),
         file);
   }
 
@@ -123,21 +139,16 @@ public final class QuorumPeerStorage {
    * @throws StorageException if the disk fails, or the remaining history does not end at that zxid
    */
   public void truncate(long zxid, ZnodeTree tree) {
-    witness.clear();
+    witness.beforeRewrite();
     TxnLogTruncator.truncate(layout, zxid, config.maxLengthBytes());
     new ZkDataRecovery(layout, config, nanoTime).recover(new DataTreeLoader(tree));
     recoveryFiles.rescan(layout, tree.lastZxid());
+    witness.onLoaded(tree.lastZxid());
     boolean isEpochStart = zxid == Zxid.first(Zxid.epoch(zxid));
     if (tree.lastZxid() != zxid && !isEpochStart) {
       throw StorageException.invalidState(
           layout.logDirectory(),
-          "cannot truncate the transaction log to zxid "
-              + Zxid.hex(zxid)
-              + " because the log does not contain it; the previous zxid is "
-              + Zxid.hex(tree.lastZxid())
-              + Audience.pick(
-                  ". Move this server's version-2 directories away to resync it from the leader",
-                  ". " + Audience.RESTORE_OR_REJOIN));
+          Fault.TRUNCATION_FAILED.text(Zxid.hex(zxid), Zxid.hex(tree.lastZxid())));
     }
   }
 
@@ -149,12 +160,13 @@ public final class QuorumPeerStorage {
    */
   public void install(ZkSnapshotContents image) {
     volumes.ensureDirectories();
-    witness.clear();
+    witness.beforeRewrite();
     TxnLogTruncator.truncateLogs(layout, image.zxid(), config.maxLengthBytes());
     List<ZkDataDirLayout.ZxidFile> oldSnapshots = layout.snapshots();
     snapshotWriter.accept(image);
     TxnLogTruncator.deleteLogs(layout);
     TxnLogTruncator.deleteSnapshots(oldSnapshots, image.zxid());
     recoveryFiles.rescan(layout, image.zxid());
+    witness.onLoaded(image.zxid());
   }
 }

@@ -1,7 +1,6 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.lane.Clock;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.StatPersisted;
@@ -40,12 +39,8 @@ public final class SnapshotAndLogPurger {
       delete(file);
       log.info(
           ZkDataDirLayout.snapshotZxid(file.path()) >= 0
-              ? "Autopurge deleted a snapshot because newer complete ones are retained file={}"
-                  + " "
-                  + Audience.pick("autopurge.snapRetainCount={}", "retained={}")
-              : "Autopurge deleted a transaction log because it ends before the oldest retained"
-                  + " snapshot file={} "
-                  + Audience.pick("autopurge.snapRetainCount={}", "retained={}"),
+              ? "Autopurge deleted a snapshot because newer complete ones are retained file={} autopurge.snapRetainCount={}"
+              : "Autopurge deleted a transaction log because it ends before the oldest retained snapshot file={} autopurge.snapRetainCount={}",
           file.path(),
           Math.max(retainCount, MIN_RETAIN_COUNT));
     }

@@ -65,6 +65,7 @@ public final class TxnLog implements ZkTxnLogWriter {
   private long lastZxid;
   private @Nullable PreallocatedTxnLog preallocated;
   private @Nullable AppendOnlyFile file;
+  private @Nullable Path lastClosed;
   private @Nullable StorageException failure;
   private long fileSize;
   private long zeroedUntil;
@@ -127,6 +128,13 @@ public final class TxnLog implements ZkTxnLogWriter {
   void rollIfTruncated() {
     if (failure == null && file != null && wasTruncated(file)) {
       roll();
+    }
+  }
+
+  /** Lets a snapshot take the place of the last log file, if that is closed and was deleted. */
+  void noteDeletedLog() {
+    if (file == null && lastClosed != null && Files.notExists(lastClosed)) {
+      witness.onLogEnded(lastZxid);
     }
   }
 
@@ -196,6 +204,8 @@ public final class TxnLog implements ZkTxnLogWriter {
       throw fail(e);
     }
     file = null;
+    lastClosed = current.path();
+    noteDeletedLog();
     recoveryFiles.onLogClosed(current.path(), lastZxid);
     requestNextFile(current.position());
   }
@@ -208,8 +218,8 @@ public final class TxnLog implements ZkTxnLogWriter {
   public void close() {
     try {
       rollIfUsable();
-      if (failure == null) {
-        witness.onShutdown(durableZxid());
+      if (failure == null && config.forceSync()) {
+        witness.onLogEnded(lastZxid);
       }
     } finally {
       buffer.release();
@@ -217,11 +227,6 @@ public final class TxnLog implements ZkTxnLogWriter {
         file.close();
       }
     }
-  }
-
-  /** Returns a zxid that survives a power cut. Without fsyncs, 1 only says that there is a log. */
-  private long durableZxid() {
-    return config.forceSync() ? lastZxid : 1;
   }
 
   /** Encodes the transaction directly into the write buffer. */
@@ -334,7 +339,9 @@ public final class TxnLog implements ZkTxnLogWriter {
     }
     if (isNewFile) {
       isNewFile = false;
-      witness.onLogStarted(durableZxid());
+      // Without fsyncs, no zxid is sure to survive a power cut, and 1 only says that there is a
+      // log.
+      witness.onLogStarted(config.forceSync() ? lastZxid : 1);
     }
   }
 

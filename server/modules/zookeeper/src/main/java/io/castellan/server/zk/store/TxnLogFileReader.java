@@ -1,7 +1,8 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.zab.Zxid;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.txn.LoggedTxn;
@@ -239,17 +240,10 @@ public final class TxnLogFileReader implements AutoCloseable {
   }
 
   private String remedy() {
-    if (entryCount == 0) {
-      return ". No transaction in this log precedes the damage. "
-          + Audience.pick(
-              "To accept the loss, move it, later logs and castellan.logged-zxid away",
-              Audience.RESTORE_OR_REJOIN);
-    }
-    return ". The last valid transaction before the damage is 0x"
-        + Long.toHexString(lastZxid)
-        + Audience.pick(
-            "; zkTxnLogToolkit.sh -c writes a copy of the log truncated there",
-            ". " + Audience.RESTORE_OR_REJOIN);
+    return ". "
+        + (entryCount == 0
+            ? Fault.TXN_LOG_UNREADABLE.text()
+            : Fault.TXN_LOG_DAMAGED.text(Zxid.hex(lastZxid)));
   }
 
   /** Returns the zxid of the first missing or damaged transaction. */

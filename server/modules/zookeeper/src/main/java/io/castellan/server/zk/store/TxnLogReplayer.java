@@ -1,8 +1,10 @@
 package io.castellan.server.zk.store;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.zab.Zxid;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,6 +27,7 @@ final class TxnLogReplayer {
   private static final int CHUNK_BYTES = 1 << 18;
   private static final int EPOCH_SHIFT = 32;
 
+  private final ZkDataDirLayout layout;
   private final RecoveryVisitor visitor;
   private final int maxLengthBytes;
   private final LongSupplier nanoTime;
@@ -34,7 +37,12 @@ final class TxnLogReplayer {
   private @Nullable Path previousFile;
 
   TxnLogReplayer(
-      RecoveryVisitor visitor, int maxLengthBytes, long snapshotZxid, LongSupplier nanoTime) {
+      ZkDataDirLayout layout,
+      RecoveryVisitor visitor,
+      int maxLengthBytes,
+      long snapshotZxid,
+      LongSupplier nanoTime) {
+    this.layout = layout;
     this.visitor = visitor;
     this.maxLengthBytes = maxLengthBytes;
     this.lastZxid = snapshotZxid;
@@ -88,12 +96,11 @@ final class TxnLogReplayer {
     if (sameEpoch && zxid != lastZxid + 1) {
       throw StorageException.invalidState(
           file,
-          "transactions 0x"
-              + Long.toHexString(lastZxid + 1)
-              + " to 0x"
-              + Long.toHexString(zxid - 1)
-              + " are missing between this log and "
-              + (previousFile == null ? "the snapshot" : previousFile.toString()));
+          Fault.TXN_LOG_GAP.text(
+              Zxid.hex(lastZxid + 1),
+              Zxid.hex(zxid - 1),
+              previousFile == null ? "the snapshot" : previousFile,
+              layout.moveAwayAdvice()));
     }
   }
 

@@ -1,93 +1,157 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.logging.Audience;
-import io.castellan.server.storage.CheckpointFile;
-import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.fault.Fault;
+import io.castellan.server.storage.StateFile;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.storage.TextChecksum;
 import io.castellan.server.zk.zab.Zxid;
-import java.nio.file.Files;
-import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file in dataDir with a zxid that the log in a separate dataLogDir has reached. Without it, an
- * empty or older dataLogDir would pass for that of a server with no writes since its snapshot. It
- * is written at the first fsync and at shutdown. Owned by the txnlog lane once that runs.
+ * Records in dataDir how far the log in a separate dataLogDir has got. Without that, an empty or
+ * older dataLogDir would pass for that of a server with no writes since its snapshot.
+ *
+ * <p>While the log is <em>closed</em>, the recorded zxid is the last one that the server has, and
+ * any file that has it will do. Before the next transaction is acknowledged, that one is recorded
+ * and the log is <em>open</em>: its end is unknown, so the log itself must be there. Later
+ * transactions are not recorded, so copies of a running server's two directories fit together in
+ * either order. Owned by the txnlog lane once that runs.
  */
-final class TxnLogWitness {
+public final class TxnLogWitness {
   private static final Logger log = LoggerFactory.getLogger(TxnLogWitness.class);
-  private static final String FILE = "castellan.logged-zxid";
+  private static final String CLOSED = "log.closed";
+  private static final String SNAPSHOT = "snapshot";
+  private static final String RESYNCING = "resyncing";
+  private static final String ACCEPTED = "loss.accepted";
 
   private final ZkDataDirLayout layout;
-  private final CheckpointFile file;
+  private long zxid;
+  private boolean open;
 
-  /** Whether this process has written the file, and not cleared it since. */
-  private boolean written;
+  /** While this is set, the file keeps the evidence of the loss. */
+  private @Nullable LostLog loss;
 
-  TxnLogWitness(ZkDataDirLayout layout) {
-    this.layout = layout;
-    this.file = new CheckpointFile(layout.snapshotDirectory().resolve(FILE));
-  }
-
-  /** Throws unless the logs reach the recorded zxid, if there is one. */
-  void check(LongPredicate logsReach) {
-    long zxid = read();
-    if (zxid > 0 && !logsReach.test(zxid)) {
-      throw StorageException.invalidState(
-          layout.logDirectory(),
-          "the transaction log had reached zxid "
-              + Zxid.hex(zxid)
-              + Audience.pick(
-                  ", but is now missing or shorter. Check dataLogDir, and that its volume is mounted."
-                      + " If the log is lost for good, delete "
-                      + file.path()
-                      + " to start without those transactions; in an ensemble, do that while the other servers have a leader",
-                  ", but is now missing or shorter. " + Audience.RESTORE_OR_REJOIN));
+  /**
+   * Transactions that this server has logged, and no longer has.
+   *
+   * @param loggedZxid a zxid that the log had reached
+   * @param maxZxid one that it had not passed, or {@link Long#MAX_VALUE} if that is unknown
+   * @param keptZxid the end of the remaining data
+   * @param acceptCommand the command that gives them up
+   */
+  public record LostLog(long loggedZxid, long maxZxid, long keptZxid, String acceptCommand) {
+    String text() {
+      return Fault.TXN_LOG_MISSING.text(Zxid.hex(loggedZxid), Zxid.hex(keptZxid), acceptCommand);
     }
   }
 
-  private long read() {
-    String text = file.read();
-    try {
-      return text == null ? 0 : Long.parseLong(TextChecksum.verify(text, file.path()).trim());
-    } catch (NumberFormatException | StorageException e) {
-      log.warn(
-          "The record of the last logged zxid is corrupt; checking only that there is a transaction log file={}",
-          file.path());
-      return 1;
+  TxnLogWitness(ZkDataDirLayout layout) {
+    this.layout = layout;
+  }
+
+  /** Compares the record with the files, and changes neither. Returns what is lost, or null. */
+  @Nullable LostLog check(long logEnd) {
+    StateFile state = read();
+    long snapshot = layout.newestSnapshotZxid();
+    long logged = state.wasDamaged() && !layout.isSplit() ? 0 : StoredZxid.LOGGED.get(state);
+    boolean closed = state.has(CLOSED) && !StoredZxid.LOGGED.hasOldFile(state);
+    zxid = Math.max(snapshot, logEnd);
+    // Whoever has removed the snapshots beside the record has reset or restored this server.
+    boolean applies = logged > 0 && snapshot >= state.getLong(SNAPSHOT, 0);
+    if (applies && (state.has(RESYNCING) || (closed ? zxid : logEnd) < logged)) {
+      loss = new LostLog(logged, closed ? logged : Long.MAX_VALUE, zxid, layout.acceptCommand());
+    }
+    return loss;
+  }
+
+  public @Nullable LostLog loss() {
+    return loss;
+  }
+
+  /** Throws if there is a loss that the operator has not accepted. */
+  void refuseLoss() {
+    if (loss != null && !isLossAccepted()) {
+      throw StorageException.invalidState(layout.logDirectory(), loss.text());
+    }
+  }
+
+  /** Lets the server go on without the lost transactions. It may be running, and waiting. */
+  void acceptLoss() {
+    StateFile state = read();
+    state.set(ACCEPTED, true);
+    StoredZxid.LOGGED.save(state, StoredZxid.LOGGED.get(state));
+  }
+
+  boolean isLossAccepted() {
+    return read().has(ACCEPTED);
+  }
+
+  /** Forgets any loss, because the leader's history is on disk or the operator has accepted it. */
+  public void onComplete() {
+    if (loss != null) {
+      loss = null;
+      record(zxid, open);
     }
   }
 
   /** Called when a log file has its first durable entries. Later files cost no write. */
-  void onLogStarted(long zxid) {
-    if (!written && layout.isSplit()) {
-      write(zxid);
+  void onLogStarted(long firstZxid) {
+    if (!open && layout.isSplit()) {
+      record(firstZxid, true);
     }
   }
 
-  void onShutdown(long zxid) {
-    if (written) {
-      write(zxid);
+  /** Called at shutdown, and when the last log file has been deleted. */
+  void onLogEnded(long lastZxid) {
+    if (open) {
+      record(lastZxid, false);
     }
   }
 
-  /** Must precede any change that shortens the log. */
-  void clear() {
-    written = false;
-    if (Files.exists(file.path())) {
-      DurableFileOps.delete(file.path());
+  /** Must precede any change that shortens the log. {@link #onLoaded} follows it. */
+  void beforeRewrite() {
+    if (loss == null) {
+      write(0);
+    } else {
+      // Half of the leader's history could pass the check, and lack what this server acknowledged.
+      StateFile state = read();
+      state.set(RESYNCING, true);
+      state.set(SNAPSHOT, null);
+      state.set(CLOSED, loss.maxZxid() == Long.MAX_VALUE ? null : true);
+      StoredZxid.LOGGED.save(state, loss.loggedZxid());
     }
   }
 
-  private void write(long zxid) {
+  /** Called when the data ends at this zxid, and no log file is open. */
+  void onLoaded(long lastZxid) {
+    record(lastZxid, false);
+  }
+
+  private void record(long newZxid, boolean isOpen) {
+    zxid = newZxid;
+    open = isOpen;
     try {
-      file.write(TextChecksum.append(zxid + "\n"));
-      written = true;
+      if (loss == null) {
+        write(layout.isSplit() ? zxid : 0);
+      }
     } catch (StorageException e) {
       // Like a failed snapshot, a full dataDir must not stop the server.
+      open = false;
       log.warn("Cannot record the last logged zxid; check the disk: {}", e.getMessage());
     }
+  }
+
+  private void write(long logged) {
+    StateFile state = read();
+    state.set(CLOSED, logged == 0 || open ? null : true);
+    state.set(SNAPSHOT, logged == 0 ? null : Zxid.hex(Math.max(0, layout.newestSnapshotZxid())));
+    state.set(RESYNCING, null);
+    state.set(ACCEPTED, null);
+    StoredZxid.LOGGED.save(state, logged);
+  }
+
+  private StateFile read() {
+    return StateFile.read(layout.snapshotDirectory());
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
@@ -67,37 +67,34 @@ public final class ZabEpochFiles {
    *
    * @param lastZxid the last zxid in the log; -1 if the data is lost, in which case nothing is
    *     written
-   * @throws StorageException if the files contradict the log or each other. Starting anyway could
-   *     let the server win an election with a history from an epoch that it never accepted
+   * @param logVerified whether digests show that the log continues the snapshot. Epoch files that
+   *     are behind such a log were only copied before it
+   * @throws StorageException if the files contradict an unverified log. Starting anyway could let
+   *     the server win an election with a history from an epoch that it never accepted
    */
-  public Epochs recover(long lastZxid) {
+  public Epochs recover(long lastZxid, boolean logVerified) {
     long logEpoch = lastZxid < 0 ? 0 : lastZxid >> EPOCH_SHIFT;
     OptionalLong storedCurrent = currentEpoch();
     long currentEpoch = storedCurrent.orElse(logEpoch);
     OptionalLong storedAccepted = acceptedEpoch();
 
     if (logEpoch > currentEpoch) {
-      currentEpoch = recoverInterruptedEpoch(logEpoch, currentEpoch, storedAccepted.orElse(-1));
+      currentEpoch =
+          logVerified
+              ? logEpoch
+              : recoverInterruptedEpoch(logEpoch, currentEpoch, storedAccepted.orElse(-1));
     }
+    // A server has accepted every epoch that it has reached, whatever an older file says.
     long acceptedEpoch =
-        storedAccepted.isPresent()
-            ? storedAccepted.getAsLong()
-            : Math.max(currentEpoch, parse(accepted.path(), accepted.readTemporary()).orElse(0));
-    if (acceptedEpoch < currentEpoch) {
-      throw StorageException.corrupt(
-          accepted.path(),
-          "acceptedEpoch "
-              + acceptedEpoch
-              + " is lower than currentEpoch "
-              + currentEpoch
-              + ". "
-              + remedy());
-    }
+        Math.max(
+            currentEpoch,
+            storedAccepted.orElseGet(
+                () -> parse(accepted.path(), accepted.readTemporary()).orElse(0)));
     if (lastZxid >= 0) {
       if (storedCurrent.isEmpty() || storedCurrent.getAsLong() != currentEpoch) {
         writeCurrentEpoch(currentEpoch);
       }
-      if (storedAccepted.isEmpty()) {
+      if (storedAccepted.orElse(-1) != acceptedEpoch) {
         writeAcceptedEpoch(acceptedEpoch);
       }
       stored.put(accepted, acceptedEpoch);
@@ -142,13 +139,8 @@ public final class ZabEpochFiles {
             + currentEpoch
             + " is lower than epoch "
             + logEpoch
-            + " of the last logged transaction. "
-            + remedy());
-  }
-
-  private String remedy() {
-    return "Restore all of version-2 from one backup or, to resync while the other servers have a leader, "
-        + layout.moveAwayAdvice();
+            + " of the last logged transaction. Restore all of version-2 from one backup or, to resync while the other servers have a leader, "
+            + layout.moveAwayAdvice());
   }
 
   /**
@@ -180,16 +172,7 @@ public final class ZabEpochFiles {
   public StorageException foreignDataError(long epoch) {
     return StorageException.corrupt(
         current.path(),
-        "currentEpoch "
-            + currentEpoch().orElse(-1)
-            + " is higher than the ensemble's epoch "
-            + epoch
-            + Audience.pick(
-                ". If this data directory belongs to another ensemble, "
-                    + layout.moveAwayAdvice()
-                    + " to resync from the leader. If the other servers have lost their data instead, keep it: it may be the only copy. Stop them, move their version-2 directories away, and start this server first",
-                ". If the other nodes were restored from a backup, stop them and put their current data directories back. To follow them instead, which may lose later messages and definitions, "
-                    + layout.moveAwayAdvice()));
+        Fault.EPOCH_AHEAD.text(currentEpoch().orElse(-1), epoch, layout.moveAwayAdvice()));
   }
 
   /** Writes and fsyncs acceptedEpoch. */

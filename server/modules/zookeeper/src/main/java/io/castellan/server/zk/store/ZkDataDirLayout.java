@@ -1,5 +1,8 @@
 package io.castellan.server.zk.store;
 
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.server.storage.DirectoryReport;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
@@ -101,6 +104,23 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
   /** Returns whether dataLogDir differs from dataDir. */
   boolean isSplit() {
     return !snapshotDirectory.equals(logDirectory);
+  }
+
+  /** Returns dataDir, and dataLogDir if it differs. */
+  List<Path> roots() {
+    return Stream.of(snapshotDirectory, logDirectory)
+        .distinct()
+        .map(directory -> requireNonNull(directory.getParent()))
+        .toList();
+  }
+
+  String acceptCommand() {
+    return DirectoryReport.acceptCommand(roots());
+  }
+
+  /** Returns the zxid of the newest snapshot, or -1 if there is none. */
+  long newestSnapshotZxid() {
+    return snapshots().stream().mapToLong(ZxidFile::zxid).max().orElse(-1);
   }
 
   /** Returns the remedy that empties this server and keeps its files. */

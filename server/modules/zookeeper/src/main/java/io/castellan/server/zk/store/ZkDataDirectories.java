@@ -4,7 +4,6 @@ import io.castellan.server.config.ZooDisk;
 import io.castellan.server.config.ZooPurge;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
@@ -15,6 +14,7 @@ import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
+import io.castellan.server.zk.zab.Zxid;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.nio.file.Files;
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ZkDataDirectories implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ZkDataDirectories.class);
-  private static final String LOCK = ".castellan-lock";
+  static final String LOCK = ".castellan-lock";
   private static final int KIB = 1024;
 
   /**
@@ -54,6 +54,7 @@ public final class ZkDataDirectories implements AutoCloseable {
   private final ZkSnapshotMetrics metrics;
   private final ZkSnapshotConfig snapshotConfig;
   private @Nullable ZabEpochFiles epochs;
+  private boolean replayedDigest;
 
   private ZkDataDirectories(
       ZooDisk disk,
@@ -113,11 +114,15 @@ public final class ZkDataDirectories implements AutoCloseable {
     ZnodeTree tree = new ZnodeTree(DataTreeOptions.DEFAULT);
     DirectoryLock lock = DirectoryLock.acquire(dataDir, LOCK);
     try (lock) {
+      ZkDataDirLayout layout = ZkDataDirLayout.of(dataDir, dataLogDir);
       new ZkDataRecovery(
-              ZkDataDirLayout.of(dataDir, dataLogDir),
+              layout,
               new ZkRecoveryConfig(MAX_RECORD_BYTES, trustEmptySnapshot),
               Clock.SYSTEM::nanoTime)
           .recover(new DataTreeLoader(tree));
+      TxnLogWitness witness = new TxnLogWitness(layout);
+      witness.check(ZkDataRecovery.logEnd(layout, MAX_RECORD_BYTES));
+      witness.refuseLoss();
     }
     return tree.image();
   }
@@ -161,20 +166,45 @@ public final class ZkDataDirectories implements AutoCloseable {
    *     explain, or is absent while {@code zookeeper.db.autocreate} is false
    */
   public void recover(ZnodeTree tree) {
-    recover(tree, txn -> {});
+    replay(tree, txn -> {});
+    txnLog.witness().refuseLoss();
+    txnLog.witness().onComplete();
   }
 
   /**
-   * Recovers the tree as {@link #recover(ZnodeTree)} does.
+   * Recovers the tree of an ensemble's member. It starts even if its log is lost, because the
+   * leader can replace that.
    *
    * @param onReplayed receives each transaction replayed from the log
    */
   public void recover(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
+    replay(tree, onReplayed.andThen(txn -> replayedDigest = txn.digest() != null));
+    TxnLogWitness.LostLog loss = txnLog.witness().loss();
+    if (loss != null) {
+      log.warn(
+          "The latest transaction log is missing, so this server copies the leader's data. If that is unexpected, check dataLogDir and its volume dir={} loggedZxid={} zxid={}",
+          layout.logDirectory(),
+          Zxid.hex(loss.loggedZxid()),
+          Zxid.hex(loss.keptZxid()));
+    }
+  }
+
+  /** Returns whether digests show that the replayed log belongs to the snapshot before it. */
+  public boolean isLogVerified(ZnodeTree recovered) {
+    return replayedDigest && disk.digest() && recovered.digestMismatchCount() == 0;
+  }
+
+  private void replay(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
     ZkRecoveryConfig config = new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot());
     ZkDataRecovery.Result recovered =
         new ZkDataRecovery(layout, config, clock::nanoTime)
             .recover(new DataTreeLoader(tree, onReplayed));
     metrics.onRecovered(recovered.snapshotMs(), recovered.replayMs(), recovered.replayedCount());
+    long logEnd =
+        recovered.replayedCount() > 0
+            ? recovered.lastZxid()
+            : ZkDataRecovery.logEnd(layout, MAX_RECORD_BYTES);
+    boolean isComplete = txnLog.witness().check(logEnd) == null;
     if (recovered.snapshot() == null && recovered.replayedCount() == 0) {
       if (!disk.createDatabase() && !layout.mayBeEmpty()) {
         throw StorageException.invalidState(
@@ -187,16 +217,18 @@ public final class ZkDataDirectories implements AutoCloseable {
       writeSnapshot(new ZkSnapshotContents(0, tree.sessions(), tree.image()));
     }
     layout.deleteInitialize();
-    if (!layout.isSplit()) {
-      txnLog.witness().clear();
-    } else if (tree.lastZxid() > 0 && layout.logs().isEmpty()) {
+    if (isComplete && layout.isSplit() && logEnd == 0 && tree.lastZxid() > 0) {
       log.warn(
-          Audience.pick(
-              "Starting from a snapshot without a transaction log. That is expected after a restore or a full sync; otherwise stop the server, and check dataLogDir and its volume dir={}",
-              "Starting from a snapshot without a transaction log. That is expected after a restore or a full sync dir={}"),
+          "Starting from a snapshot without a transaction log. That is expected after a restore or a full sync; otherwise stop the server, and check dataLogDir and its volume dir={}",
           layout.logDirectory());
     }
+    if (logEnd < tree.lastZxid() && (logEnd > 0 || layout.snapshots().size() > 1)) {
+      // Only the snapshot has the latest transactions, as when the log was copied before it.
+      txnLog.recoveryFiles().onLost(tree.lastZxid());
+    }
     txnLog.recoveryFiles().rescan(layout, tree.lastZxid());
+    txnLog.recoveryFiles().storeGap(layout);
+    txnLog.witness().onLoaded(tree.lastZxid());
     if (tree.digestMismatchCount() > 0) {
       log.error(
           "The recovered data tree does not match the digests in the snapshot and transaction log,"
@@ -226,11 +258,7 @@ public final class ZkDataDirectories implements AutoCloseable {
    */
   void restoreDerivedFiles() {
     txnLog.volumes().ensureDirectories();
-    if (layout.isSplit()
-        && txnLog.recoveryFiles().findMissing().stream()
-            .anyMatch(file -> file.startsWith(layout.logDirectory()))) {
-      txnLog.witness().clear(); // A snapshot is about to replace the deleted log.
-    }
+    txnLog.noteDeletedLog();
     if (epochs != null) {
       epochs.restoreIfDeleted();
     }

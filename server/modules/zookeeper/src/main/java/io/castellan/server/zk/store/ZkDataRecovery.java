@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.logging.Audience;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.storage.StorageException;
 import io.castellan.zk.protocol.jute.JuteException;
 import java.io.IOException;
@@ -72,11 +72,8 @@ public final class ZkDataRecovery {
     }
     long snapshotZxid = snapshot == null ? 0 : snapshot.zxid();
     TxnLogReplayer replayer =
-        new TxnLogReplayer(visitor, config.maxLengthBytes(), snapshotZxid, nanoTime);
+        new TxnLogReplayer(layout, visitor, config.maxLengthBytes(), snapshotZxid, nanoTime);
     replayer.replay(logs);
-    new TxnLogWitness(layout)
-        .check(
-            zxid -> replayer.replayedCount() > 0 ? replayer.lastZxid() >= zxid : logsReach(zxid));
     visitor.finish(layout.snapshotDirectory());
     warnIfBehindSnapshot(replayer.lastZxid());
     long endNanos = nanoTime.getAsLong();
@@ -177,17 +174,22 @@ public final class ZkDataRecovery {
    * check that skipping an unreadable snapshot with that zxid loses no data.
    */
   private boolean logsReach(long zxid) {
+    return logEnd(layout, config.maxLengthBytes()) >= zxid;
+  }
+
+  /** Returns the last zxid in the logs, or 0 if they have none. Changes no file. */
+  static long logEnd(ZkDataDirLayout layout, int maxLengthBytes) {
     long lastZxid = 0;
     List<ZkDataDirLayout.ZxidFile> logs = layout.logs();
     for (int i = logs.size() - 1; i >= 0 && lastZxid <= 0; i--) {
       try (TxnLogFileReader reader =
-          new TxnLogFileReader(logs.get(i), config.maxLengthBytes(), i == logs.size() - 1)) {
+          new TxnLogFileReader(logs.get(i), maxLengthBytes, i == logs.size() - 1)) {
         for (TxnLogFileReader.Entry entry = reader.next(); entry != null; entry = reader.next()) {
           lastZxid = entry.zxid();
         }
       }
     }
-    return lastZxid >= zxid;
+    return lastZxid;
   }
 
   /**
@@ -200,13 +202,7 @@ public final class ZkDataRecovery {
         if (reader.next() != null) {
           throw StorageException.invalidState(
               file.path(),
-              "found a transaction log but no snapshot in "
-                  + layout.snapshotDirectory()
-                  + Audience.pick(
-                      ". Check dataDir, and that its volume is mounted. If there is no snapshot to restore and the logs were never purged,"
-                          + " set zookeeper.snapshot.trust.empty=true to recover from them alone. To start empty instead, or to resync while the other servers have a leader, "
-                          + layout.moveAwayAdvice(),
-                      ". " + Audience.RESTORE_OR_REJOIN));
+              Fault.SNAPSHOT_MISSING.text(layout.snapshotDirectory(), layout.acceptCommand()));
         }
       }
     }

@@ -193,7 +193,9 @@ public final class LearnerSyncReceiver {
       // leaders of the same epoch.
       return List.of(ackEpoch(ZabMessage.AckEpoch.ALREADY_ACCEPTED));
     }
-    return List.of(new ZabAction.WriteAcceptedEpoch(epoch), ackEpoch(diskState.currentEpoch()));
+    long claimedEpoch =
+        diskState.abstains() ? ZabMessage.AckEpoch.ALREADY_ACCEPTED : diskState.currentEpoch();
+    return List.of(new ZabAction.WriteAcceptedEpoch(epoch), ackEpoch(claimedEpoch));
   }
 
   private ZabAction ackEpoch(long currentEpoch) {

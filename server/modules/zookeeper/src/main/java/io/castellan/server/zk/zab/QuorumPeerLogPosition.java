@@ -9,7 +9,9 @@ package io.castellan.server.zk.zab;
  * @param lastZxid the last zxid in its log, which is also the last zxid in its tree
  * @param oldestZxid the zxid of its oldest snapshot, before which it cannot truncate
  * @param needsFullSync whether it needs the leader's entire history, after a TRUNC that it could
- *     not apply or a digest mismatch
+ *     not apply, a digest mismatch or the loss of its log
+ * @param abstains whether it has lost transactions that the leader is not known to have, and so
+ *     must not count towards the quorum of discovery
  */
 public record QuorumPeerLogPosition(
     long serverId,
@@ -17,7 +19,8 @@ public record QuorumPeerLogPosition(
     long currentEpoch,
     long lastZxid,
     long oldestZxid,
-    boolean needsFullSync) {
+    boolean needsFullSync,
+    boolean abstains) {
   /**
    * Returns whether another server with the given currentEpoch and last zxid has a more recent
    * history than this server (Zab 1.0, discovery).

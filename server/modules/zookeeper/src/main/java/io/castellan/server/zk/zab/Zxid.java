@@ -17,6 +17,11 @@ public final class Zxid {
     return epoch << EPOCH_SHIFT;
   }
 
+  /** Returns the highest zxid of an epoch. A restored tree has it, and so ends that epoch. */
+  public static long last(long epoch) {
+    return first(epoch) | MAX_COUNTER;
+  }
+
   public static long epoch(long zxid) {
     return zxid >> EPOCH_SHIFT;
   }

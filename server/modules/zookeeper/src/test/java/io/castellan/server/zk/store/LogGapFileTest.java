@@ -1,6 +1,7 @@
 package io.castellan.server.zk.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.storage.BitFlips;
 import java.nio.file.Files;
@@ -18,11 +19,16 @@ class LogGapFileTest {
     detector.onLogClosed(root.resolve("deleted"), 1234);
     detector.storeGap(layout);
     assertEquals(1234, gapAfterRestart(layout));
-    Path file = layout.logDirectory().resolve("castellan.log-gap");
+    Path file = layout.logDirectory().resolve("castellan.state");
     BitFlips.forEach(
         file, Integer.MAX_VALUE, bit -> assertEquals(LAST_ZXID, gapAfterRestart(layout), bit));
-    Files.writeString(file, "77");
+    Path old = Files.writeString(file.resolveSibling("castellan.log-gap"), "77");
     assertEquals(77, gapAfterRestart(layout), "as releases wrote it");
+    detector = new MissingZkDataFileDetector();
+    detector.rescan(layout, LAST_ZXID);
+    detector.storeGap(layout);
+    assertFalse(Files.exists(old));
+    assertEquals(77, gapAfterRestart(layout), "migrated");
   }
 
   private static long gapAfterRestart(ZkDataDirLayout layout) {

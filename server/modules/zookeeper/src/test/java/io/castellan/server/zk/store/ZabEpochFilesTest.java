@@ -78,12 +78,11 @@ class ZabEpochFilesTest {
   }
 
   @Test
-  void rejectsAcceptedEpochBelowCurrentEpoch() throws IOException {
+  void raisesAnAcceptedEpochThatWasCopiedBeforeCurrentEpoch() throws IOException {
     write("currentEpoch", "8");
     write("acceptedEpoch", "7");
-    assertTrue(
-        recoveryError().contains("acceptedEpoch: acceptedEpoch 7 is lower than currentEpoch 8"),
-        recoveryError());
+    assertEquals(new ZabEpochFiles.Epochs(8, 8), recover(ZXID_OF_7));
+    assertEquals("8", Files.readString(directory.resolve("acceptedEpoch")));
   }
 
   @Test
@@ -115,7 +114,8 @@ class ZabEpochFilesTest {
   }
 
   private ZabEpochFiles.Epochs recover(long lastZxid) {
-    return new ZabEpochFiles(new ZkDataDirLayout(directory, directory), () -> {}).recover(lastZxid);
+    return new ZabEpochFiles(new ZkDataDirLayout(directory, directory), () -> {})
+        .recover(lastZxid, false);
   }
 
   private String recoveryError() {

@@ -179,7 +179,9 @@ class ZkDataDirectoriesTest {
     assertThrows(StorageException.class, () -> startOnce(Map.of()));
     String refusal = assertThrows(StorageException.class, () -> startOnce(wrong)).toString();
     assertEquals(3, startOnce(right).lastZxid());
-    Files.delete(Path.of(refusal.replaceAll(".* delete (\\S+) .*", "$1")));
+    Path typo = directory.resolve("typo");
+    assertTrue(refusal.contains("castellan accept-loss " + directory + " " + typo), refusal);
+    ZkDirectoryReport.of(directory, typo).losses().get(0).accept().run();
     assertEquals(0, startOnce(wrong).lastZxid());
   }
 

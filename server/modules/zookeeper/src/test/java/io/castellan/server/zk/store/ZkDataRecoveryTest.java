@@ -231,7 +231,7 @@ class ZkDataRecoveryTest {
     damaged[TxnLogFormat.HEADER_BYTES + 40] ^= 4;
     Files.write(file, damaged);
     String problem = recoveryError();
-    assertTrue(problem.endsWith("move it, later logs and castellan.logged-zxid away"), problem);
+    assertTrue(problem.contains("move it and later logs away"), problem);
 
     Files.delete(file);
     assertEquals(3, recover(new RecordingSnapshotAndTxnVisitor()).lastZxid());

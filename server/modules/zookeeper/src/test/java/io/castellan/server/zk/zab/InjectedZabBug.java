@@ -33,6 +33,8 @@ enum InjectedZabBug {
   SKIPS_SNAPSHOT_FSYNC,
   /** Injected bug: a server's vote ignores transactions that are logged but not committed. */
   VOTES_BELOW_LAST_LOGGED_ZXID,
+  /** Injected bug: a server that has lost its log votes with the rest of its data. */
+  VOTES_WITHOUT_ITS_LOG,
   /** Injected bug: proposed and active configs are written without an fsync. */
   SKIPS_CONFIG_FSYNC
 }

@@ -7,6 +7,7 @@ import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.server.simulation.SimulatedNetwork;
 import io.castellan.server.simulation.SimulatedNetworkFaultConfig;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
+import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Create;
@@ -14,8 +15,10 @@ import io.castellan.zk.protocol.message.Reconfig;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** A simulated ensemble with its network links, clients and invariant checks. */
 final class SimulatedEnsemble {
@@ -178,6 +181,27 @@ final class SimulatedEnsemble {
       anyServer().disk().setMaxLatency(diskMs);
       simulation.after(simulation.between(0, 3 * MAX_PAUSE_MS), this::stallDisks);
     }
+  }
+
+  /**
+   * Periodically takes a server's log.
+   *
+   * @param keepsQuorum whether the servers that have their logs always form a quorum
+   */
+  void loseLogs(boolean keepsQuorum) {
+    if (faultsStopped) {
+      return;
+    }
+    SimulatedZabServer victim = anyServer();
+    Set<Long> intact = new HashSet<>(membership.voters());
+    intact.removeIf(id -> id == victim.id() || server(id).hasLostLog());
+    if (!keepsQuorum
+        || new QuorumConfigTracker(membership, membership, false)
+            .quorumVerifier()
+            .isQuorum(intact)) {
+      victim.loseLog();
+    }
+    simulation.after(simulation.between(0, 6 * MAX_PAUSE_MS), () -> loseLogs(keepsQuorum));
   }
 
   private void writeNow() {

@@ -63,13 +63,14 @@ final class SimulatedQuorumConfigStore {
    * Returns this simulated server's inputs to leader election, such as its last zxid, currentEpoch
    * and ensemble config.
    */
-  FastLeaderElectionCandidate candidateState(long lastZxid, long currentEpoch) {
+  FastLeaderElectionCandidate candidateState(long lastZxid, long currentEpoch, long lostZxid) {
     ServerLine own = quorumConfig.active().find(serverId);
     boolean observes = own != null && own.observer();
     return new FastLeaderElectionCandidate(
         quorumConfig.quorumVerifier(),
         lastZxid,
         currentEpoch,
+        lostZxid,
         observes,
         quorumConfig.active().text());
   }

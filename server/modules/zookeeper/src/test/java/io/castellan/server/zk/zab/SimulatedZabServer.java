@@ -62,6 +62,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private boolean leaving;
   private boolean adopting;
   private boolean needsFullSync;
+
+  /** The highest zxid that a lost log may have had, or 0. It is kept on another disk. */
+  private long lostZxid;
+
   private final Deque<ZabAction> pendingActions = new ArrayDeque<>();
 
   SimulatedZabServer(SimulatedEnsemble cluster, int id) {
@@ -171,13 +175,33 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     disk.crash();
   }
 
+  /** Restarts with an older or empty log, whose former end is known only after a clean stop. */
+  void loseLog() {
+    host.crash();
+    if (!disk.log().isEmpty()) {
+      lostZxid = Math.max(lostZxid, simulation.chance(0.5) ? lastLogged() : Long.MAX_VALUE);
+      disk.truncate(simulation.chance(0.5) ? 0 : simulation.random().nextInt(disk.log().size()));
+      simulation.trace("server " + id() + " loses its log through " + Zxid.hex(lostZxid));
+      cluster.checker.onTruncated(id(), 0);
+      cluster.checker.lostLogs++;
+    }
+    host.start();
+  }
+
+  boolean hasLostLog() {
+    return lostZxid != 0;
+  }
+
   private void recover(Consumer<LoggedTxn> onReplayed) {
     ZnodeTree found = snapshots.recover(newTree(), onReplayed);
     tree.replaceWith(found, found.lastZxid());
   }
 
   private FastLeaderElectionCandidate candidateState() {
-    return quorumConfig.candidateState(tree.lastZxid(), currentEpoch);
+    return quorumConfig.candidateState(
+        tree.lastZxid(),
+        currentEpoch,
+        cluster.injectedBug == InjectedZabBug.VOTES_WITHOUT_ITS_LOG ? 0 : lostZxid);
   }
 
   // The following methods drive leader election.
@@ -251,7 +275,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
             currentEpoch,
             tree.lastZxid(),
             snapshots.oldestZxid(),
-            needsFullSync);
+            needsFullSync || hasLostLog(),
+            !Objects.requireNonNull(election).maySupport(result.vote()));
     long leader = result.vote().leader();
     SimulatedZabRoleFactory roleFactory =
         new SimulatedZabRoleFactory(
@@ -429,6 +454,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
           cluster.injectedBug == InjectedZabBug.SKIPS_ACCEPTED_EPOCH_FSYNC);
     } else if (action instanceof ZabAction.WriteCurrentEpoch write) {
       currentEpoch = write.epoch();
+      lostZxid = 0;
       write(
           "current",
           write.epoch(),

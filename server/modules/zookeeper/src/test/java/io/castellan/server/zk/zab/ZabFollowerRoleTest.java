@@ -29,7 +29,7 @@ class ZabFollowerRoleTest {
   private final ZabFollowerRole follower =
       new ZabFollowerRole(
           new LearnerSyncReceiver(
-              new QuorumPeerLogPosition(1, 0, 0, 0, 0, false),
+              new QuorumPeerLogPosition(1, 0, 0, 0, 0, false, false),
               new CommittedProposalCache(500, 1L << 30),
               RULES,
               new LearnerReconfigHandler(new QuorumConfigTracker(MEMBERS, MEMBERS, false), 1, 2)),
@@ -140,7 +140,7 @@ class ZabFollowerRoleTest {
     ZabFollowerRole learner =
         new ZabFollowerRole(
             new LearnerSyncReceiver(
-                new QuorumPeerLogPosition(1, 0, 0, 0, 0, false),
+                new QuorumPeerLogPosition(1, 0, 0, 0, 0, false, false),
                 new CommittedProposalCache(500, 1L << 30),
                 RULES,
                 new LearnerReconfigHandler(quorumConfig, 1, 2)),

@@ -40,6 +40,8 @@ final class ZabInvariantChecker {
   /** The number of times that a server switched to a leader designated by a reconfig. */
   int handovers;
 
+  int lostLogs;
+
   void onEstablished(long server, long epoch, ZnodeTree tree) {
     leaders.onEstablished(server, epoch);
     writes.check(server, tree);

@@ -48,7 +48,7 @@ class ZabLeaderRoleTest {
     sessions.add(CLIENT, 1000, 0);
     ZabLeaderRole leader =
         new ZabLeaderRole(
-            new QuorumPeerLogPosition(3, 0, 0, 0, 0, false),
+            new QuorumPeerLogPosition(3, 0, 0, 0, 0, false, false),
             new ZabLeaderConfig(
                 TIMEOUTS, forceSnapshotSync, true, false, epochLimitMs, ObserverSyncLimits.DEFAULT),
             new QuorumConfigTracker(MEMBERS, MEMBERS, true),

@@ -32,6 +32,24 @@ class ZabSimulationTest {
     assertTrue(epochs > SEEDS, epochs + " epochs: the faults caused too few elections");
   }
 
+  /** No leader lacks an acknowledged write, however many logs are lost. A minority also heals. */
+  @ParameterizedTest
+  @CsvSource({"3, true", "5, true", "2, false", "3, false", "5, false"})
+  void lostLogsCostNoAcknowledgedWrite(int voters, boolean keepsQuorum) {
+    int lostLogs = 0;
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, 0, InjectedZabBug.NONE);
+      cluster.startAll();
+      cluster.loseLogs(keepsQuorum);
+      injectFaults(cluster);
+      if (keepsQuorum) {
+        cluster.awaitConvergence();
+      }
+      lostLogs += cluster.checker.lostLogs;
+    }
+    assertTrue(lostLogs > SEEDS / 2, lostLogs + " lost logs");
+  }
+
   @Test
   void simulationCoversDiffTruncAndSnapSync() {
     Map<LearnerSyncPlan.Kind, Integer> syncs = new EnumMap<>(LearnerSyncPlan.Kind.class);
@@ -72,12 +90,19 @@ class ZabSimulationTest {
   private static SimulatedEnsemble run(
       long seed, int voters, int observers, InjectedZabBug injectedBug) {
     SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, observers, injectedBug);
-    FaultInjector faultInjector = cluster.faultInjector();
     cluster.startAll();
+    if (injectedBug == InjectedZabBug.VOTES_WITHOUT_ITS_LOG) {
+      cluster.loseLogs(true);
+    }
+    injectFaults(cluster);
+    cluster.awaitConvergence();
+    return cluster;
+  }
+
+  private static void injectFaults(SimulatedEnsemble cluster) {
+    FaultInjector faultInjector = cluster.faultInjector();
     faultInjector.start();
     cluster.simulation.runFor(FAULT_PHASE_MS);
     faultInjector.stop();
-    cluster.awaitConvergence();
-    return cluster;
   }
 }

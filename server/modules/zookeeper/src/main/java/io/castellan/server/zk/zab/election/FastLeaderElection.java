@@ -106,7 +106,8 @@ public final class FastLeaderElection {
   /** Starts an election. */
   public ElectionStep lookForLeader(FastLeaderElectionCandidate newState, long nowMs) {
     candidateState = newState;
-    boolean mayLead = !newState.observer() && newState.quorumVerifier().mayLead(serverId);
+    boolean mayLead =
+        !newState.observer() && !hasLostLog() && newState.quorumVerifier().mayLead(serverId);
     ownVote =
         mayLead ? new Vote(serverId, newState.lastZxid(), newState.currentEpoch()) : Vote.NONE;
     state = PeerState.LOOKING;
@@ -149,6 +150,7 @@ public final class FastLeaderElection {
             quorumVerifier,
             candidateState.lastZxid(),
             candidateState.currentEpoch(),
+            candidateState.lostZxid(),
             candidateState.observer(),
             config);
   }
@@ -274,6 +276,13 @@ public final class FastLeaderElection {
   }
 
   private ElectionStep onLooking(long from, ElectionMessage message, long nowMs) {
+    if (hasLostLog() && vote.equals(Vote.NONE)) {
+      // The others ignore a server without a vote. So it must join their round, and ask for the
+      // result.
+      round = message.round();
+      resendMs = timeouts.minResendMs();
+      resendAtMs = nowMs + resendMs;
+    }
     if (message.round() < round) {
       // The sender is in an earlier round, so its vote does not count until it catches up.
       return output(List.of(notificationTo(from)), null);
@@ -325,7 +334,7 @@ public final class FastLeaderElection {
   private boolean isEstablished(ReceivedVotes votes, ElectionMessage message) {
     boolean leaderConfirmed =
         message.leader() == serverId
-            ? message.round() == round
+            ? message.round() == round && !hasLostLog()
             : votes.hasLeading(message.leader());
     return leaderConfirmed
         && candidateState.quorumVerifier().isCurrentQuorum(votes.agreeing(message));
@@ -361,7 +370,7 @@ public final class FastLeaderElection {
   private boolean hasQuorum() {
     Set<Long> agreeing = new HashSet<>(roundVotes.agreeing(vote, round));
     agreeing.addAll(nonVoting);
-    return candidateState.quorumVerifier().isQuorum(agreeing);
+    return !vote.equals(Vote.NONE) && candidateState.quorumVerifier().isQuorum(agreeing);
   }
 
   /**
@@ -395,7 +404,32 @@ public final class FastLeaderElection {
    */
   private boolean beats(Vote challenger, Vote current) {
     return candidateState.quorumVerifier().weight(challenger.leader()) != 0
+        && maySupport(challenger)
         && challenger.beats(current);
+  }
+
+  private boolean hasLostLog() {
+    return candidateState.lostZxid() != 0;
+  }
+
+  /**
+   * Returns whether this server may count towards the quorum that makes the candidate the leader.
+   *
+   * <p>A vote promises that the candidate has every committed transaction that the voter has
+   * acknowledged. A server that has lost its log can promise that only if the candidate would have
+   * beaten the lost log too, or if nothing can be committed without the candidate. Otherwise it
+   * follows a leader that the others have elected without it.
+   */
+  public boolean maySupport(Vote candidate) {
+    if (!hasLostLog()) {
+      return true;
+    }
+    JointQuorumVerifier quorum = candidateState.quorumVerifier();
+    boolean isIndispensable =
+        quorum.voters().size() == 2 && !quorum.isCurrentQuorum(Set.of(serverId));
+    Vote lost = new Vote(Long.MIN_VALUE, candidateState.lostZxid(), candidateState.currentEpoch());
+    return candidate.leader() != serverId
+        && (isIndispensable || (candidate.beats(lost) && !candidate.isRestore()));
   }
 
   private List<OutboundNotification> notifyAllVoters() {

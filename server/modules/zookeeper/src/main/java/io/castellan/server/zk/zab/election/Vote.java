@@ -1,5 +1,7 @@
 package io.castellan.server.zk.zab.election;
 
+import io.castellan.server.zk.zab.Zxid;
+
 /**
  * A vote in leader election.
  *
@@ -20,5 +22,10 @@ public record Vote(long leader, long zxid, long peerEpoch) {
       return zxid > other.zxid;
     }
     return leader > other.leader;
+  }
+
+  /** Returns whether the candidate wants to end its epoch with a restored tree. */
+  boolean isRestore() {
+    return zxid == Zxid.last(peerEpoch);
   }
 }

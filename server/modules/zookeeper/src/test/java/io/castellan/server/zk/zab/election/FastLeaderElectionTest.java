@@ -185,7 +185,7 @@ class FastLeaderElectionTest {
   }
 
   private static FastLeaderElectionCandidate candidateState(JointQuorumVerifier quorumVerifier) {
-    return new FastLeaderElectionCandidate(quorumVerifier, 0, 0, false, "config");
+    return new FastLeaderElectionCandidate(quorumVerifier, 0, 0, 0, false, "config");
   }
 
   private static MajorityQuorumVerifier majorityOf(int voters) {

@@ -1,0 +1,89 @@
+package io.castellan.server.zk.store;
+
+import io.castellan.server.storage.DirectoryLock;
+import io.castellan.server.storage.DirectoryReport;
+import io.castellan.server.storage.DirectoryReport.Loss;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StateFile;
+import io.castellan.server.zk.zab.Zxid;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Explains ZooKeeper's directories for {@code castellan inspect} and {@code accept-loss}. */
+public final class ZkDirectoryReport {
+  private static final String KIND = "ZooKeeper's data directory";
+
+  private ZkDirectoryReport() {}
+
+  /** Reads the names of the files, the state and the newest log. Throws if that log is damaged. */
+  public static DirectoryReport of(Path dataDir, Path dataLogDir) {
+    ZkDataDirLayout layout =
+        ZkDataDirLayout.of(
+            dataDir.toAbsolutePath().normalize(), dataLogDir.toAbsolutePath().normalize());
+    long snapshot = Files.exists(layout.snapshotDirectory()) ? layout.newestSnapshotZxid() : -1;
+    long logEnd =
+        Files.exists(layout.logDirectory())
+            ? ZkDataRecovery.logEnd(layout, ZkDataDirectories.MAX_RECORD_BYTES)
+            : 0;
+    List<String> facts = new ArrayList<>();
+    facts.add(
+        snapshot < 0
+            ? "There is no snapshot."
+            : "The newest snapshot is at zxid " + Zxid.hex(snapshot) + ".");
+    facts.add(
+        "The transaction log in "
+            + layout.logDirectory()
+            + (logEnd == 0 ? " is empty." : " ends at zxid " + Zxid.hex(logEnd) + "."));
+    if (snapshot < 0) {
+      return new DirectoryReport(
+          dataDir, KIND, facts, logEnd == 0 ? List.of() : List.of(missingSnapshot(layout)));
+    }
+    new ZabEpochFiles(layout, () -> {})
+        .currentEpoch()
+        .ifPresent(epoch -> facts.add("The server last joined a leader in epoch " + epoch + "."));
+    long gap = StoredZxid.GAP.get(StateFile.read(layout.logDirectory()));
+    if (gap > 0) {
+      facts.add("Some transactions up to zxid " + Zxid.hex(gap) + " are only in snapshots.");
+    }
+    layout
+        .discarded()
+        .forEach(copy -> facts.add("A replaced tree is saved as " + copy.path() + "."));
+
+    TxnLogWitness witness = new TxnLogWitness(layout);
+    TxnLogWitness.LostLog lost = witness.check(logEnd);
+    if (lost == null || witness.isLossAccepted()) {
+      return new DirectoryReport(dataDir, KIND, facts, List.of());
+    }
+    String problem =
+        "The log had reached zxid %s. %s A member of an ensemble recovers by itself once the others have a leader."
+            .formatted(
+                Zxid.hex(lost.loggedZxid()),
+                layout.isSplit()
+                    ? "Mount or restore its volume."
+                    : "It was in a separate dataLogDir, so name that too.");
+    String consequence =
+        "The transactions after zxid %s, unless the server that is elected has them."
+            .formatted(Zxid.hex(lost.keptZxid()));
+    return new DirectoryReport(
+        dataDir, KIND, facts, List.of(new Loss(problem, consequence, witness::acceptLoss)));
+  }
+
+  private static Loss missingSnapshot(ZkDataDirLayout layout) {
+    return new Loss(
+        "The log needs a snapshot, unless snapshot.trust.empty is set. Mount or restore dataDir.",
+        "All znodes, unless other servers have a leader. Each version-2 is kept as version-2.old.",
+        () -> layout.roots().forEach(ZkDirectoryReport::moveAway));
+  }
+
+  private static void moveAway(Path root) {
+    Path files = ZkDataDirLayout.version2(root);
+    if (Files.exists(files)) {
+      DirectoryLock lock = DirectoryLock.acquire(root, ZkDataDirectories.LOCK);
+      try (lock) {
+        DurableFileOps.rename(files, root.resolve(files.getFileName() + ".old"));
+      }
+    }
+  }
+}
