@@ -225,6 +225,7 @@ class ArchitectureTest {
                         "server.config",
                         "server.derived",
                         "server.fault",
+                        "server.health",
                         "server.heap",
                         "server.http",
                         "server.json",

@@ -2,14 +2,12 @@ package io.castellan.server.balance;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
-import io.castellan.kafka.protocol.message.DescribeQuorum.Response.ReplicaState;
+import io.castellan.server.health.QuorumView;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** What the KRaft quorum's leader knows of the other nodes. */
@@ -21,9 +19,7 @@ public final class QuorumProbe {
   /** Returns the voters, or null in ZooKeeper mode. */
   static @Nullable Set<Integer> voters(ClusterClient client) {
     var quorum = describe(client);
-    return quorum == null
-        ? null
-        : quorum.currentVoters().stream().map(ReplicaState::replicaId).collect(Collectors.toSet());
+    return quorum == null ? null : Set.copyOf(quorum.voters());
   }
 
   /**
@@ -31,21 +27,14 @@ public final class QuorumProbe {
    * client turns to another.
    */
   public static void avoidStaleBrokers(ClusterClient client) {
-    DescribeQuorum.Response.Partition quorum;
+    QuorumView quorum;
     try {
       quorum = describe(client);
     } catch (ClusterException e) {
       return; // The next request meets the same failure, if it matters.
     }
     if (quorum != null) {
-      List<ReplicaState> nodes =
-          Stream.concat(quorum.currentVoters().stream(), quorum.observers().stream()).toList();
-      long nowMs = nodes.stream().mapToLong(ReplicaState::lastCaughtUpTimestamp).max().orElse(0);
-      List<Integer> current =
-          nodes.stream()
-              .filter(node -> nowMs - node.lastCaughtUpTimestamp() < STALE_MS)
-              .map(ReplicaState::replicaId)
-              .toList();
+      List<Integer> current = quorum.caughtUp(STALE_MS);
       List<Integer> live = client.liveBrokers();
       if (!current.containsAll(live)) {
         live.stream().filter(current::contains).findFirst().ifPresent(client::prefer);
@@ -53,19 +42,14 @@ public final class QuorumProbe {
     }
   }
 
-  private static DescribeQuorum.Response.@Nullable Partition describe(ClusterClient client) {
-    var topic =
-        new DescribeQuorum.Request.Topic(
-            "__cluster_metadata", List.of(new DescribeQuorum.Request.Partition(0)));
+  private static @Nullable QuorumView describe(ClusterClient client) {
     try {
       var response =
-          client.sendToAnyBroker(
-              KafkaCall.of(
-                  new DescribeQuorum.Request(List.of(topic)), DescribeQuorum.Response.class));
+          client.sendToAnyBroker(KafkaCall.of(QuorumView.REQUEST, DescribeQuorum.Response.class));
       ClusterException.check(response.errorCode(), null, "describe the KRaft quorum");
       var quorum = response.topics().get(0).partitions().get(0);
       ClusterException.check(quorum.errorCode(), null, "describe the KRaft quorum");
-      return quorum;
+      return new QuorumView(quorum);
     } catch (ClusterException e) {
       if (e.error() == ErrorCode.UNSUPPORTED_VERSION) {
         return null;

@@ -15,6 +15,7 @@ import io.castellan.server.console.groups.GroupUrlParameters;
 import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
 import io.castellan.server.console.health.ClusterProblem.Link;
 import io.castellan.server.console.health.ClusterProblem.Severity;
+import io.castellan.server.health.StopRule;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import java.util.ArrayList;
@@ -240,6 +241,7 @@ public final class ClusterProblemDetector {
     AffectedPartitions offline = new AffectedPartitions();
     AffectedPartitions underMinIsr = new AffectedPartitions();
     AffectedPartitions underReplicated = new AffectedPartitions();
+    AffectedPartitions withoutSpare = new AffectedPartitions();
     for (Metadata.Response.Topic topic : kafka.metadata().topics()) {
       String name = String.valueOf(topic.name());
       for (Metadata.Response.Partition partition : topic.partitions()) {
@@ -252,7 +254,17 @@ public final class ClusterProblemDetector {
           List<Integer> outOfSync = new ArrayList<>(partition.replicaNodes());
           outOfSync.removeAll(partition.isrNodes());
           underReplicated.add(name, outOfSync);
-          if (partition.isrNodes().size() < kafka.minIsr().getOrDefault(name, 1)) {
+          List<Integer> isr = partition.isrNodes();
+          int minIsr = kafka.minIsr().getOrDefault(name, 1);
+          withoutSpare.add(
+              name,
+              isr.stream()
+                  .filter(
+                      id ->
+                          !StopRule.partition(id, name, partition.replicaNodes(), isr, minIsr)
+                              .isSafe())
+                  .toList());
+          if (isr.size() < minIsr) {
             underMinIsr.add(name, outOfSync);
           }
         }
@@ -284,7 +296,13 @@ public final class ClusterProblemDetector {
     if (underReplicated.total > 0) {
       new Report(ClusterProblemKind.UNDER_REPLICATED, "", WARNING)
           .summary(underReplicated.subject("is", "are") + " under-replicated")
-          .impact("Some replicas are not in sync, so fewer failures can be tolerated.")
+          .impact(
+              "Some replicas are not in sync, so fewer failures can be tolerated."
+                  + (withoutSpare.brokers.isEmpty()
+                      ? ""
+                      : " Writes depend on "
+                          + withoutSpare.brokerNames()
+                          + ", which must not be stopped now."))
           .remedy(
               "Check "
                   + underReplicated.brokerNames()

@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.health.QuorumView;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import java.util.Comparator;
@@ -24,12 +25,6 @@ final class MetadataQuorumProbe {
    * other requests on the same connection.
    */
   private static final long RETRY_AFTER_TIMEOUT_MS = 45_000;
-
-  private static final DescribeQuorum.Request REQUEST =
-      new DescribeQuorum.Request(
-          List.of(
-              new DescribeQuorum.Request.Topic(
-                  "__cluster_metadata", List.of(new DescribeQuorum.Request.Partition(0)))));
 
   private volatile long retryAtMs = Long.MIN_VALUE;
 
@@ -50,7 +45,7 @@ final class MetadataQuorumProbe {
     CompletableFuture<DescribeQuorum.Response> request =
         kafka.sendAsync(
             reachable.get(reachable.size() - 1),
-            KafkaCall.of(REQUEST, DescribeQuorum.Response.class));
+            KafkaCall.of(QuorumView.REQUEST, DescribeQuorum.Response.class));
     DescribeQuorum.Response response;
     try {
       response = KafkaClusterClient.await(BrokerReachabilityProbe.withTimeout(request));

@@ -4,12 +4,12 @@ import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.kafka.protocol.message.DescribeQuorum.Response.ReplicaState;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.health.QuorumView;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The metadata quorum of a KRaft cluster, as its leader sees it. */
@@ -52,12 +52,9 @@ public record QuorumHealth(
             node.nodeId(), new HostPort(listener.host(), listener.port()).toString());
       }
     }
-    // The leader's own lastFetchTimestamp is its current time, so all replicas are compared on the
-    // leader's clock. It is an observer while it is being removed from the voters.
-    List<ReplicaState> all =
-        Stream.concat(quorum.currentVoters().stream(), quorum.observers().stream()).toList();
-    long nowMs = all.stream().mapToLong(ReplicaState::lastFetchTimestamp).max().orElse(-1);
-    long end = all.stream().mapToLong(ReplicaState::logEndOffset).max().orElse(0);
+    QuorumView view = new QuorumView(quorum);
+    long nowMs = view.nowMs();
+    long end = view.replicas().mapToLong(ReplicaState::logEndOffset).max().orElse(0);
     Function<List<ReplicaState>, List<Replica>> describe =
         replicas ->
             replicas.stream()

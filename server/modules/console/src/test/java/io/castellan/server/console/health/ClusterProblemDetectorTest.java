@@ -59,6 +59,9 @@ class ClusterProblemDetectorTest {
         List.of(new ClusterProblem.Link("Broker 3", "/brokers/3")), detect().get(0).affected());
     assertEquals("1 partition is under-replicated", detect().get(1).summary());
     assertTrue(detect().get(1).remedy().startsWith("Check broker 3."));
+    assertTrue(detect().get(1).impact().endsWith("brokers 1, 2, which must not be stopped now."));
+    minIsr.put("orders", 1);
+    assertTrue(detect().get(1).impact().endsWith("can be tolerated."));
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.kraft.broker;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
-import io.castellan.server.kafka.admin.TopicNames;
+import io.castellan.server.health.QuorumView;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.kraft.client.ControllerFinder;
 import io.castellan.server.lane.Lane;
@@ -64,12 +64,7 @@ final class AppliedOffset {
     } else {
       channel.send(
           DescribeQuorum.Response.class,
-          (version, versions) ->
-              new DescribeQuorum.Request(
-                  List.of(
-                      new DescribeQuorum.Request.Topic(
-                          TopicNames.CLUSTER_METADATA,
-                          List.of(new DescribeQuorum.Request.Partition(0))))),
+          (version, versions) -> QuorumView.REQUEST,
           DescribeQuorum.Response::errorCode,
           0,
           quorum -> {
