@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * <p>Tests and simulations can leave a lane unstarted and run its tasks on their own thread with
  * {@link #runOnce}.
  */
-public final class Lane implements Executor, AutoCloseable {
+public final class Lane implements Executor, Watchdog.Worker, AutoCloseable {
   /**
    * The maximum number of tasks that run before the lane calls the hooks registered with {@link
    * #onDrained}.
@@ -85,6 +85,7 @@ public final class Lane implements Executor, AutoCloseable {
   private volatile boolean closing;
   private volatile boolean failed;
   private volatile boolean blocking;
+  private volatile boolean vital;
   // The following fields are accessed only by the thread that is currently running the lane's
   // tasks.
   private long timerSequence;
@@ -114,6 +115,14 @@ public final class Lane implements Executor, AutoCloseable {
    */
   public void markBlocking() {
     blocking = true;
+  }
+
+  /**
+   * Declares that the node cannot serve without this lane, and that its tasks never wait for
+   * another node or an operator. The {@link Watchdog} then watches it. Call before its first task.
+   */
+  public void markVital() {
+    vital = true;
   }
 
   /** Starts the lane's thread. */
@@ -380,6 +389,7 @@ public final class Lane implements Executor, AutoCloseable {
     return clock;
   }
 
+  @Override
   public String name() {
     return name;
   }
@@ -407,8 +417,15 @@ public final class Lane implements Executor, AutoCloseable {
    * Returns the number of completed tasks and timers, plus the calls to {@link #recordProgress}. It
    * does not change while a task is blocked.
    */
+  @Override
   public long progress() {
     return progress.getOpaque();
+  }
+
+  @Override
+  public boolean isWorking() {
+    Thread running = holder.get();
+    return running != null && running.getState() == Thread.State.RUNNABLE;
   }
 
   /**
@@ -483,6 +500,7 @@ public final class Lane implements Executor, AutoCloseable {
   @Override
   public void close() {
     closing = true;
+    Watchdog.remove(this); // Its thread may outlive it, on a disk that has failed.
     if (thread == null || isOwner()) {
       return;
     }
@@ -519,6 +537,9 @@ public final class Lane implements Executor, AutoCloseable {
    */
   private void run() {
     try {
+      if (vital) {
+        Watchdog.add(this);
+      }
       while (acquire()) {
         while (runOnce() > 0) {
           // Keep running tasks until the lane's queue is empty.
@@ -531,6 +552,7 @@ public final class Lane implements Executor, AutoCloseable {
     } catch (Throwable cause) {
       fail(cause);
     } finally {
+      Watchdog.remove(this);
       FastThreadLocal.removeAll(); // Frees native memory, such as decompression contexts.
       stopped.countDown();
     }

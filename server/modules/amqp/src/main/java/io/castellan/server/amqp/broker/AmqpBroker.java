@@ -135,6 +135,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
             memory.maxPublishBytes());
     control = resources.add(new Lane("amqp-control", Integer.MAX_VALUE, clock, onFailure));
     monitor = resources.add(new Lane("amqp-alarms", Integer.MAX_VALUE, clock, onFailure));
+    control.markVital();
     monitor.markBlocking();
     peers = resources.add(new PeerLinks(cluster));
     catalog = new Catalog(cluster, peers, control, budget);

@@ -70,6 +70,7 @@ public final class Shards implements AutoCloseable {
     int count = Math.min(MAX_LANES, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     for (int i = 0; i < count; i++) {
       Lane lane = new Lane("amqp-queues-" + i, Integer.MAX_VALUE, clock, onFailure);
+      lane.markVital();
       lanes.add(lane);
       ShardId id = ShardId.local(self.brokerId(), self.incarnation(), i);
       SpillLog log =

@@ -168,13 +168,16 @@ record BrokerStorageLayer(
       BrokerThreadCounts sizing,
       BrokerResourceManager runtime) {
     String suffix = online.size() == 1 ? "" : "-" + online.indexOf(directory);
+    LaneGroup storage = runtime.createLanes("storage" + suffix, sizing.storageLanesPerDir());
     Lane checkpoints = runtime.maintenanceLane();
     if (online.size() > 1) {
       checkpoints = runtime.addMaintenanceTask(runtime.createLane("log-checkpoint" + suffix));
       checkpoints.startOnDemand();
+    } else {
+      storage.all().forEach(Lane::markVital);
     }
     return new LogDirLanes(
-        runtime.createLanes("storage" + suffix, sizing.storageLanesPerDir()),
+        storage,
         checkpoints,
         new BackgroundIoExecutor(checkpoints, DISK_WORK_DELAY_MS),
         runtime.startBlockingPool("disk-reader" + suffix, sizing.readThreadsPerDir()));

@@ -61,6 +61,7 @@ final class CoordinatorRuntimeManager {
     this.state = runtime.state();
     this.loadGuard = new LoadGuard(state.budget(), this::storedBytes);
     this.lanes = runtime.startLanes("shard", sizing.coordinatorLanes());
+    lanes.all().forEach(Lane::markVital);
     this.maintenanceLane = runtime.startLane("shard-maintenance");
     List<LogDirectory> online = storage.directories().online();
     for (LogDirectory directory : online) {

@@ -8,4 +8,11 @@ public interface BrokerResources {
   <T extends AutoCloseable> T add(T resource);
 
   Lane startLane(String name);
+
+  /** Starts a lane that is {@linkplain Lane#markVital vital}. */
+  default Lane startVitalLane(String name) {
+    Lane lane = startLane(name);
+    lane.markVital();
+    return lane;
+  }
 }

@@ -172,7 +172,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
           BrokerMembershipConfig.of(config),
           servers,
           clientFactory,
-          resources.startLane("controller"),
+          resources.startVitalLane("controller"),
           directory.resolve(SESSION_FILE));
     };
   }
