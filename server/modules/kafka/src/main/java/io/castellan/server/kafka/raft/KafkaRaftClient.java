@@ -190,6 +190,11 @@ public final class KafkaRaftClient implements RaftClient {
   }
 
   @Override
+  public boolean hasQuorum() {
+    return status.hasQuorum();
+  }
+
+  @Override
   public @Nullable HostPort leaderAddress() {
     return status.leaderAddress();
   }

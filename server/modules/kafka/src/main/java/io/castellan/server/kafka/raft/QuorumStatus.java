@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 record QuorumStatus(
     String state,
     LeaderAndEpoch leader,
+    boolean hasQuorum,
     @Nullable HostPort leaderAddress,
     @Nullable ReplicaKey voted,
     long highWatermark,
@@ -28,6 +29,7 @@ record QuorumStatus(
     return new QuorumStatus(
         node.stateName(),
         node.leader(),
+        node.hasQuorum(),
         node.leaderAddress(),
         node.election().voted(),
         node.highWatermark(),

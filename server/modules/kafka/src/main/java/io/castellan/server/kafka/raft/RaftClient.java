@@ -54,6 +54,9 @@ public interface RaftClient {
   /** Returns the current epoch and leader, which the listener may not know yet. Thread-safe. */
   LeaderAndEpoch leader();
 
+  /** Returns whether this node leads, or has heard from the leader within the fetch timeout. */
+  boolean hasQuorum();
+
   /** Returns the leader's address on the controller listener, or null. Thread-safe. */
   @Nullable HostPort leaderAddress();
 

@@ -89,6 +89,10 @@ final class RaftElector {
     return ballot != null && ballot.preVote;
   }
 
+  boolean isLeaderAlive() {
+    return leaderAlive;
+  }
+
   long deadlineMs() {
     return leaderAlive || node.mayStand() || isRejoiningVoter() ? deadlineMs : RaftNode.NEVER;
   }

@@ -113,6 +113,13 @@ public final class RaftNode {
         leader == null && state.leaderId() == id() ? NONE : state.leaderId(), state.epoch());
   }
 
+  /**
+   * Returns whether this node leads or hears from the leader. One that is cut off still names it.
+   */
+  public boolean hasQuorum() {
+    return isLeader() || elector.isLeaderAlive();
+  }
+
   public ElectionState election() {
     return state;
   }

@@ -137,8 +137,11 @@ class RaftNodeTest {
     int epoch = leader.running().epoch();
     quorum.isolate(follower(leader, 0).id);
     quorum.sim.runFor(20_000);
+    assertFalse(follower(leader, 0).running().hasQuorum());
+    assertTrue(leader.running().hasQuorum());
     quorum.cut.clear();
     quorum.sim.runFor(5000);
+    assertTrue(follower(leader, 0).running().hasQuorum());
     assertEquals(leader.running().leader(), follower(leader, 0).running().leader());
     assertEquals(epoch, leader.running().epoch());
   }
