@@ -1,5 +1,7 @@
 package io.castellan.server.zk;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ZkDynamicConfigFile;
@@ -9,6 +11,9 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.config.ZooLimits;
 import io.castellan.server.config.ZooNodeKinds;
+import io.castellan.server.health.HealthSource;
+import io.castellan.server.health.StopRule;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -72,6 +77,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -89,7 +95,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It may be started and closed by different threads, but not concurrently.
  */
-public final class ZooKeeperServer implements AutoCloseable {
+public final class ZooKeeperServer implements HealthSource, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ZooKeeperServer.class);
 
   /**
@@ -126,6 +132,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private @Nullable AdminServices adminServices;
   private @Nullable ZkAuditLogger audit;
   private @Nullable ZkWritePipeline writePipeline;
+  private @Nullable QuorumPeer quorumPeer;
   private @Nullable StateMeter meter;
   private @Nullable FourLetterCommands commands;
 
@@ -255,6 +262,7 @@ public final class ZooKeeperServer implements AutoCloseable {
       pipeline.ensemble().takeSnapshotIfIdle();
     } else {
       peer = createQuorumPeer(ensembleConfig, storage, lanes, pipeline);
+      quorumPeer = peer;
     }
 
     // Start the background work: session expiry, maintenance and the JVM pause monitor.
@@ -324,6 +332,8 @@ public final class ZooKeeperServer implements AutoCloseable {
     Lane txnLog = newLane("zk-txnlog");
     Lane ensemble = newLane("zk-ensemble");
     Lane admin = newLane("zk-admin");
+    txnLog.markVital();
+    ensemble.markVital();
     return new Lanes(snapshot, txnLog, ensemble, admin);
   }
 
@@ -749,6 +759,19 @@ public final class ZooKeeperServer implements AutoCloseable {
   /** Like {@link #hasQuorum}, but waits for one for at most this long. */
   public boolean awaitQuorum(long timeoutMs) throws InterruptedException {
     return startedPipeline().awaitServing(timeoutMs);
+  }
+
+  @Override
+  public @Nullable String reasonNotReady() {
+    return hasQuorum() ? null : "ZooKeeper has no quorum";
+  }
+
+  @Override
+  public CompletableFuture<StopVerdict> canStop() {
+    return quorumPeer != null
+        ? quorumPeer.canStop()
+        : completedFuture(
+            StopRule.majority(STANDALONE_SERVER_ID, Set.of(STANDALONE_SERVER_ID), Set.of()));
   }
 
   /**

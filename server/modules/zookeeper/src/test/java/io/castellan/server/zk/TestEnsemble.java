@@ -3,6 +3,7 @@ package io.castellan.server.zk;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
@@ -342,6 +343,10 @@ public final class TestEnsemble implements AutoCloseable {
                 && servers.keySet().stream()
                     .allMatch(id -> List.of("leader", "follower", "observer").contains(mode(id))));
     return leader();
+  }
+
+  StopVerdict canStop(long id) {
+    return Objects.requireNonNull(servers.get(id)).canStop().join();
   }
 
   @Override

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.health.StopVerdict;
 import io.castellan.testing.Await;
 import io.castellan.testing.RealTimers;
 import io.castellan.zk.protocol.OpCode;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Watcher.Event.EventType;
@@ -106,6 +108,34 @@ class ZkEnsembleIntegrationTest {
   void connectsToPeersWhenSomeOfTheirAddressesAreUnreachable() throws Exception {
     createEnsemble(3, 1).withDeadAddresses().startAll();
     ensemble.awaitLeader();
+  }
+
+  @Test
+  void aVoterCanStopOnlyWhileTheOthersAreInSync() throws Exception {
+    String needed = "cannot stop now: the quorum would be lost, with 1 of 3 voters in sync";
+    createEnsemble(3, 1).with("tickTime", "2000").start(1);
+    assertEquals("cannot stop now: this node is not in a quorum", ensemble.canStop(1).text());
+    ensemble.start(2);
+    ensemble.start(4);
+    long leader = ensemble.awaitLeader();
+    long elections = ensemble.metric(leader, "looking_count");
+    assertEquals(StopVerdict.SAFE, ensemble.canStop(4));
+    Await.eventually(() -> assertEquals(needed, ensemble.canStop(1).text()));
+
+    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      ensemble.withQuorumProxy(leader, silent.getLocalPort()).start(3);
+      try (var followingButNotSynced = silent.accept()) {
+        assertFalse(ensemble.canStop(1).isSafe());
+        assertFalse(ensemble.canStop(2).isSafe());
+        ensemble.stop(3);
+      }
+    }
+
+    ensemble.withQuorumProxy(leader, ensemble.quorumPort(leader)).start(3);
+    Await.strictly(() -> IntStream.of(1, 2, 3).allMatch(id -> ensemble.canStop(id).isSafe()));
+    ensemble.stop(3);
+    assertFalse(ensemble.canStop(1).isSafe());
+    assertEquals(elections, ensemble.metric(leader, "looking_count"));
   }
 
   @Test

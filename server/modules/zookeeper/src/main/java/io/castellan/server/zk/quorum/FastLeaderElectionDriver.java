@@ -1,6 +1,8 @@
 package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.Membership;
+import io.castellan.server.health.StopRule;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
@@ -13,11 +15,13 @@ import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
 import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
 import io.castellan.server.zk.zab.election.Vote;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
+import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +42,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   private final ElectionConnectionManager port;
   private final FastLeaderElection election;
   private final DeadlineTimer timer;
+  private final VoterPoll poll;
   private boolean started;
   private boolean adopting;
   private boolean stopped;
@@ -83,6 +88,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
             config.roles().lastResendMs());
     this.election = new FastLeaderElection(config.serverId(), candidateState(), timeouts);
     this.timer = new DeadlineTimer(lane, election::deadlineMs, this::onDeadline);
+    this.poll = new VoterPoll(lane, port::resend);
   }
 
   private FastLeaderElectionCandidate candidateState() {
@@ -162,6 +168,26 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     election.onReconfigured(config.quorumConfig().quorumVerifier(), quorumConfig.configText());
   }
 
+  /** Finds out whether the ensemble keeps its quorum without this server, which must be serving. */
+  CompletableFuture<StopVerdict> canStop() {
+    long self = config.serverId();
+    JointQuorumVerifier verifier = config.quorumConfig().quorumVerifier();
+    List<Long> others =
+        verifier.voters().stream().filter(id -> id != self && verifier.isVoter(self)).toList();
+    return poll.ask(others, leader(), quorumConfig.configText())
+        .thenApply(inSync -> StopRule.quorum(self, verifier.voters(), inSync, verifier::isQuorum));
+  }
+
+  private void answerPoll(long from) {
+    if (!stopped && !adopting) {
+      port.send(
+          from,
+          pipeline.isServing() || isLooking()
+              ? election.notificationTo(from).message()
+              : VoterPoll.abstention(quorumConfig.configText()));
+    }
+  }
+
   @Override
   public void onMessage(long from, ElectionMessage message) {
     if (!started) {
@@ -169,6 +195,15 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
       // election starts shortly and LOOKING servers resend their votes.
       return;
     }
+    if (VoterPoll.owns(message)) {
+      if (message.state() == PeerState.LOOKING) {
+        answerPoll(from);
+      } else {
+        poll.onAnswer(from, message);
+      }
+      return;
+    }
+    poll.onAnswer(from, message);
     if (deferred != null) {
       deferred.put(from, message);
       return;
@@ -188,6 +223,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
 
   @Override
   public void onUnreachable(long serverId) {
+    poll.onAnswer(serverId, null);
     execute(election.onUnreachable(serverId, nowMs()));
   }
 

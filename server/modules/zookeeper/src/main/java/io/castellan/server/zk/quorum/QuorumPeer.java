@@ -1,7 +1,10 @@
 package io.castellan.server.zk.quorum;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
@@ -18,6 +21,7 @@ import io.castellan.server.zk.zab.ZabMessage;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -125,6 +129,17 @@ public final class QuorumPeer
   /** Starts the first leader election. Called once, on the ensemble lane. */
   public void start() {
     lifecycle.lookForLeader();
+  }
+
+  /** Finds out whether the ensemble keeps its quorum without this server. Thread-safe. */
+  public CompletableFuture<StopVerdict> canStop() {
+    return CompletableFuture.supplyAsync(
+            () ->
+                pipeline.isServing()
+                    ? lifecycle.electionDriver().canStop()
+                    : completedFuture(StopVerdict.unknown("this node is not in a quorum")),
+            lane)
+        .thenCompose(verdict -> verdict);
   }
 
   @Override

@@ -442,7 +442,8 @@ public final class FastLeaderElection {
     return notifications;
   }
 
-  private OutboundNotification notificationTo(long to) {
+  /** Returns this server's state and vote, for another server. */
+  public OutboundNotification notificationTo(long to) {
     return new OutboundNotification(
         to,
         new ElectionMessage(
