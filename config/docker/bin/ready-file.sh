@@ -8,3 +8,9 @@ elif [ -w /tmp ]; then
 else
   ready_file=/dev/shm/castellan.ready
 fi
+
+# Reads the server's answers, whose format the class StatusFile describes. Fails if the server has not written them.
+read_status() {
+  { read -r in_sync && read -r ready && read -r live && read -r verdict && read -r asked_at && read -r heartbeat; } \
+    2>/dev/null <"$ready_file.status" && [[ $asked_at$heartbeat != *[!0-9]* ]]
+}

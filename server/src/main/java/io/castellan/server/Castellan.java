@@ -11,13 +11,14 @@ import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.logging.Logging;
 import io.castellan.server.logging.config.LogSetup;
 import io.castellan.server.metrics.CastellanVersion;
+import io.castellan.server.service.NodeHealth;
 import io.castellan.server.startup.ClassArchiver;
 import io.castellan.server.startup.ConfigCheckCommand;
 import io.castellan.server.startup.EnvVarConfigLoader;
 import io.castellan.server.startup.OpenListeners;
-import io.castellan.server.startup.ReadyFile;
 import io.castellan.server.startup.ServerCommandLineOptions;
 import io.castellan.server.startup.ServerConfig;
+import io.castellan.server.startup.StatusFile;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -207,9 +208,16 @@ public final class Castellan {
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(() -> shutDown(log, config, interrupt, started), "castellan-shutdown-hook"));
+    NodeHealth health = new NodeHealth();
+    Path ready = readyFile();
+    // The script that starts a daemon deletes the ready file, so no probe could read the status.
+    StatusFile status =
+        ready == null || System.getProperty("castellan.daemon.home") != null
+            ? null
+            : StatusFile.start(ready, health);
     Node node;
     try {
-      node = Node.startHaltingOnFailure(config);
+      node = Node.startHaltingOnFailure(config, health);
       started.complete(Optional.of(node));
     } catch (Exception e) {
       if (interrupted.get()) {
@@ -226,13 +234,14 @@ public final class Castellan {
       // close the server.
       return null;
     }
-    Path ready = readyFile();
-    if (ready != null) {
-      // The script that starts a daemon deletes the ready file, so no probe could read the status.
-      if (System.getProperty("castellan.daemon.home") == null) {
-        node.publishStatus(ready);
-      }
-      Files.writeString(ready, ReadyFile.contents(ProcessHandle.current().pid(), config));
+    // The image's entry point prints a further log line if the node has a broker.
+    String contents =
+        ProcessHandle.current().pid() + (config.broker() == null ? "\n" : "\nKafka\n");
+    if (status != null) {
+      health.watchThreads();
+      status.writeReadyFile(contents);
+    } else if (ready != null) {
+      Files.writeString(ready, contents);
     }
     for (String line : node.startupSummary()) {
       log.info("{}", line);

@@ -1,6 +1,7 @@
 package io.castellan.server;
 
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.service.NodeHealth;
 import io.castellan.server.startup.ServerCommandLineOptions;
 import io.castellan.server.startup.ServerConfig;
 import java.util.List;
@@ -22,6 +23,7 @@ public final class ClassArchiveServerLauncher {
   /** Starts a node as {@code rabbitmq-server} does, but without its shutdown hook, which halts. */
   public static Node startAmqp(Map<String, String> variables) throws Exception {
     return Node.startHaltingOnFailure(
-        new ServerConfig(null, null, null, List.of()).withAmqp(AmqpConfig.load(variables)));
+        new ServerConfig(null, null, null, List.of()).withAmqp(AmqpConfig.load(variables)),
+        new NodeHealth());
   }
 }

@@ -9,6 +9,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.fault.Fault;
 import io.castellan.server.firststart.FirstStart;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
@@ -21,12 +22,12 @@ import io.castellan.server.service.BalanceService;
 import io.castellan.server.service.BrokerService;
 import io.castellan.server.service.ConsoleService;
 import io.castellan.server.service.ControllerService;
+import io.castellan.server.service.NodeHealth;
 import io.castellan.server.service.QuorumService;
 import io.castellan.server.service.RegistryService;
 import io.castellan.server.service.Service;
 import io.castellan.server.service.ZooKeeperService;
 import io.castellan.server.startup.ServerConfig;
-import io.castellan.server.startup.SyncStatusFile;
 import io.castellan.server.storage.NativeLibraries;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.ZooKeeperServer;
@@ -38,7 +39,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -62,6 +62,7 @@ public final class Node implements AutoCloseable {
   private static final int EXIT_FAILED = 1;
 
   private final ServerConfig config;
+  private final NodeHealth health;
   private final ConsoleService console;
   private final @Nullable BrokerService brokerService;
 
@@ -83,8 +84,9 @@ public final class Node implements AutoCloseable {
   private @Nullable Thread startingThread = Thread.currentThread();
   private @Nullable IllegalStateException fatalFailure;
 
-  private Node(ServerConfig config, boolean haltsOnFailure) {
+  private Node(ServerConfig config, NodeHealth health, boolean haltsOnFailure) {
     this.config = config;
+    this.health = resources.add(health);
     this.haltsOnFailure = haltsOnFailure;
     Supplier<@Nullable ZooKeeperServer> zooKeeper = () -> null;
     QuorumService quorum = null;
@@ -105,7 +107,6 @@ public final class Node implements AutoCloseable {
             : add(
                 new BrokerService(
                     config, zooKeeper, quorum, this::onLaneFailure, this::onAllLogDirsOffline));
-    BooleanSupplier amqpIsDown = () -> false;
     HttpApi managementApi = null;
     Function<String, @Nullable Boolean> amqpTopics = topic -> null;
     List<ServerMetricsReader> amqpMetrics = List.of();
@@ -118,11 +119,11 @@ public final class Node implements AutoCloseable {
               config.amqp(),
               config.isConsoleReadOnly(),
               brokerService,
+              health,
               this::onLaneFailure,
               this::onAllLogDirsOffline,
               () -> System.exit(0));
       add(haltsOnFailure ? amqp : amqp.withoutTools());
-      amqpIsDown = () -> !amqp.isRunning();
       managementApi = amqp::callApi;
       amqpTopics = amqp::usesTopic;
       amqpMetrics = List.of(amqp::readMetrics);
@@ -145,7 +146,7 @@ public final class Node implements AutoCloseable {
             this::broker,
             zooKeeper,
             controller,
-            amqpIsDown,
+            health,
             managementApi,
             registryApi);
     console.setAmqpTopics(amqpTopics);
@@ -185,19 +186,22 @@ public final class Node implements AutoCloseable {
 
   /** The application's own {@code RABBITMQ_*} variables are about another server. */
   static Node startEmbedded(ServerConfig config) throws Exception {
-    return new Node(prepared(config.withBrokersAmqp(Map.of(), false), false), false).startOrClose();
+    NodeHealth health = new NodeHealth();
+    return new Node(prepared(config.withBrokersAmqp(Map.of(), false), health, false), health, false)
+        .startOrClose();
   }
 
   /**
    * Starts a node like {@link #start}, except that a fatal failure halts the process with exit code
    * 1. Use it when the process runs nothing but this node.
    */
-  static Node startHaltingOnFailure(ServerConfig config) throws Exception {
-    return new Node(prepared(config, true), true).startOrClose();
+  static Node startHaltingOnFailure(ServerConfig config, NodeHealth health) throws Exception {
+    return new Node(prepared(config, health, true), health, true).startOrClose();
   }
 
   /** Formats a KRaft node's empty directories, which also decides which services it has. */
-  private static ServerConfig prepared(ServerConfig config, boolean ownsProcess) throws Exception {
+  private static ServerConfig prepared(ServerConfig config, NodeHealth health, boolean ownsProcess)
+      throws Exception {
     KraftConfig kraft = config.kraft();
     if (kraft == null || kraft.raft() == null) {
       return config;
@@ -207,7 +211,9 @@ public final class Node implements AutoCloseable {
       if (first.asksControllers()) {
         // The wait has no limit, so health checks must be answered meanwhile.
         prepareNativeLibraries(null, config.broker());
-        waiting.add(ConsoleService.withoutServers(config, defaultListener(ownsProcess))).start();
+        waiting
+            .add(ConsoleService.withoutServers(config, defaultListener(ownsProcess), health))
+            .start();
       }
       return config.withKraft(first.prepare());
     } catch (IOException | StorageException e) {
@@ -246,6 +252,7 @@ public final class Node implements AutoCloseable {
 
   private synchronized void startServices() throws Exception {
     prepareNativeLibraries(config.localZooKeeper(), config.broker());
+    health.onStarting(servers);
     // Start the web console first and close it last, so that health checks are answered during
     // startup and shutdown.
     resources.add(console).start();
@@ -256,7 +263,10 @@ public final class Node implements AutoCloseable {
     if (config.amqp() == null || config.broker() != null) { // rabbitmq-server has no such keys.
       summary.addAll(console.summary());
     }
-    console.onStarted();
+    health.onStarted();
+    if (console.isListening() || config.amqp() != null) {
+      health.watchThreads();
+    }
   }
 
   /**
@@ -284,9 +294,8 @@ public final class Node implements AutoCloseable {
     return List.copyOf(summary);
   }
 
-  /** Keeps the node's status in a file beside the ready file, until the node is closed. */
-  synchronized void publishStatus(Path readyFile) {
-    resources.add(SyncStatusFile.start(readyFile, console::reasonNotInSync));
+  HealthSource health() {
+    return health;
   }
 
   /** Returns whether the broker is down after a disk failure while ZooKeeper keeps serving. */
@@ -322,7 +331,7 @@ public final class Node implements AutoCloseable {
   /** Closes all started services in reverse order, continuing if one of them fails to close. */
   @Override
   public synchronized void close() {
-    console.onStopping();
+    health.onStopping();
     resources.close();
   }
 

@@ -116,6 +116,10 @@ final class KraftTestCluster implements AutoCloseable {
     }
   }
 
+  Node node(int id) {
+    return requireNonNull(running.get(id));
+  }
+
   void stop(int id) {
     requireNonNull(running.remove(id)).close();
   }

@@ -2,7 +2,6 @@ package io.castellan.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -20,6 +19,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.json.JsonMappers;
@@ -312,8 +312,8 @@ class RegistryNodeTest {
                     && cluster(node).registration(2).cordoned());
         assertEquals(1, registry.id("a", "A"));
         assertEquals(List.of(1), cluster(node).partitions("_schemas").get(0).replicas());
-        assertTrue(cluster(node).isCriticalVoter(0).get());
-        assertFalse(cluster(second).isCriticalVoter(0).get());
+        assertTrue(node.health().canStop().get().losesQuorum());
+        assertEquals(StopVerdict.SAFE, second.health().canStop().get());
       }
     }
   }

@@ -95,11 +95,15 @@ class ContainerImageScriptsTest {
       assertEquals(new ExternalCommand.Result(0, "", ""), health("ready").run());
       Await.until("the in-sync check", TIMEOUT, health("in-sync")::succeeds);
 
-      server.kill();
+      assertEquals(3, health("can-stop").run().exitCode());
+
+      server.pause();
+      ExternalCommand.Result frozen = health("live").run();
+      server.resume();
 
       assertEquals(
-          "ZooKeeper does not accept connections on 127.0.0.1:" + zooKeeperPort,
-          health("live").run().out().strip());
+          new ExternalCommand.Result(1, "The server did not respond within 4 s\n", ""), frozen);
+      Await.until("the in-sync check", TIMEOUT, health("in-sync")::succeeds);
     }
   }
 
@@ -128,24 +132,6 @@ class ContainerImageScriptsTest {
           new ExternalCommand.Result(1, "ZooKeeper has no quorum\n", ""), health("ready").run());
       assertFalse(server.output().contains("KafkaServer"));
     }
-  }
-
-  @ParameterizedTest
-  @CsvSource({
-    "in sync, true, true",
-    "the broker is not back in the ISR of t-0, true, false",
-    "ZooKeeper has no quorum, false, false",
-    "the controller quorum has no leader, false, false"
-  })
-  void healthCheckFollowsTheServersStatus(String status, boolean ready, boolean inSync)
-      throws IOException {
-    Files.writeString(readyFile, "1\n");
-    assertFalse(health("in-sync").succeeds(), "without a status");
-    Files.writeString(Path.of(readyFile + ".status"), status + "\n");
-
-    assertTrue(health("live").succeeds());
-    assertEquals(ready, health("ready").succeeds());
-    assertEquals(inSync, health("in-sync").succeeds());
   }
 
   /**

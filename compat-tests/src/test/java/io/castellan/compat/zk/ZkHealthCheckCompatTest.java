@@ -9,6 +9,7 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.net.URI;
@@ -90,6 +91,35 @@ class ZkHealthCheckCompatTest {
 
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @Test
+  void aMemberFindsOutWhetherApachesServersCanDoWithoutIt() throws Exception {
+    try (TempServerDirectories workspace = new TempServerDirectories("can-stop");
+        ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(workspace.directory("ensemble"))) {
+      ensemble.start(Map.of(1, ApacheRelease.ZOOKEEPER_3_4_14, 3, ApacheRelease.ZOOKEEPER_3_9_6));
+      ensemble.awaitLeader(3);
+      int console = FreePorts.free();
+      ensemble.configure(
+          List.of(
+              "castellan.console.listener=127.0.0.1:" + console,
+              "castellan.console.ui.enabled=false"));
+      ensemble.startCastellan(2);
+      HttpRequest request =
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + console + "/health/can-stop"))
+              .build();
+      Await.Condition canStop =
+          () -> http.send(request, HttpResponse.BodyHandlers.discarding()).statusCode() == 200;
+      Await.until("a spare voter", canStop);
+
+      ensemble.server(1).pause();
+      boolean whilePaused = canStop.holds();
+      ensemble.server(1).resume();
+
+      assertFalse(whilePaused);
+      Await.until("a spare voter", canStop);
+      assertEquals("leader", ensemble.mode(3));
+    }
+  }
 
   @Test
   void leaderWithoutQuorumReportsNotServing() throws Exception {

@@ -8,6 +8,7 @@ import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ZkDynamicConfigFile;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
@@ -199,6 +200,10 @@ final class AmqpEnsemble implements AutoCloseable {
   private static String text(@Nullable Znode znode) {
     byte[] data = znode == null ? null : znode.data();
     return data == null ? "" : new String(data, UTF_8);
+  }
+
+  CompletableFuture<StopVerdict> canStop() {
+    return server.canStop();
   }
 
   /** Returns whether this server follows a leader or leads, after waiting for that. */

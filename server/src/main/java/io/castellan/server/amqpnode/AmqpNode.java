@@ -8,6 +8,7 @@ import io.castellan.server.amqp.node.ClusterTls;
 import io.castellan.server.amqp.node.Cookie;
 import io.castellan.server.amqp.node.NodeConnector;
 import io.castellan.server.amqp.node.NodeRegistry;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.lane.Lane;
@@ -50,6 +51,7 @@ public final class AmqpNode implements Service {
   private final Runnable stopNode;
   private final Closer resources = new Closer();
   private volatile @Nullable NodeControl control;
+  private final HealthSource nodeHealth;
   private boolean servesTools = true;
   private UnaryOperator<SharedPort> wrapper = UnaryOperator.identity();
 
@@ -58,6 +60,7 @@ public final class AmqpNode implements Service {
    *
    * @param kafka the broker that also serves Kafka's clients, or null to run one that only the
    *     cluster's nodes can reach
+   * @param nodeHealth what the tools' and the HTTP API's checks report
    * @param onDiskFailure called if the disk of that private broker fails
    * @param stopNode carries out {@code rabbitmqctl stop}, and may block
    */
@@ -65,12 +68,14 @@ public final class AmqpNode implements Service {
       AmqpConfig config,
       boolean readOnlyConsole,
       @Nullable BrokerService kafka,
+      HealthSource nodeHealth,
       BiConsumer<Lane, Throwable> onLaneFailure,
       Runnable onDiskFailure,
       Runnable stopNode) {
     this.config = config;
     this.readOnlyConsole = readOnlyConsole;
     this.kafka = kafka;
+    this.nodeHealth = nodeHealth;
     this.onLaneFailure = onLaneFailure;
     this.onDiskFailure = onDiskFailure;
     this.stopNode = stopNode;
@@ -115,7 +120,8 @@ public final class AmqpNode implements Service {
     if (kafka == null) {
       writePidFile();
     }
-    NodeControl node = new NodeControl(config, store, peers, readOnlyConsole, onLaneFailure);
+    NodeControl node =
+        new NodeControl(config, store, peers, nodeHealth, readOnlyConsole, onLaneFailure);
     ControlRoutes routes = resources.add(new ControlRoutes(node, peers, port.address(), stopNode));
     resources.add(
         HttpListener.share(port.service(NodeConnector.HTTP), transport, TOOL_IDLE_MS, routes));
@@ -153,6 +159,7 @@ public final class AmqpNode implements Service {
             config,
             new KafkaStore(config.nodeName(), kafka),
             peers,
+            nodeHealth,
             readOnlyConsole,
             onLaneFailure);
     control = resources.add(node);
@@ -188,6 +195,11 @@ public final class AmqpNode implements Service {
   /** Returns whether AMQP clients are served. Any thread may call this. */
   public boolean isRunning() {
     return app() != null;
+  }
+
+  @Override
+  public @Nullable HealthSource health() {
+    return control;
   }
 
   private @Nullable AmqpApp app() {

@@ -62,7 +62,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
     this.peers = peers;
     this.clusterAddress = clusterAddress;
     this.stopNode = stopNode;
-    add("GET", "ping", call -> answer(queries, call, () -> Map.of("node", name())));
+    add("GET", "ping", call -> answer(queries, call, this::ping));
     add("GET", "status", call -> answer(queries, call, this::status));
     add("GET", "plugins", call -> answer(queries, call, this::plugins));
     add("PUT", "plugins", call -> answer(commands, call, this::applyPlugins));
@@ -147,6 +147,12 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
       throw new CommandRefusedException("bad_request", "A node's name has the form name@host");
     }
     return node;
+  }
+
+  /** A node that is not live still answers with 200, so that the tools can stop it. */
+  private Map<String, Object> ping() {
+    String reason = control.nodeHealth().reasonNotLive();
+    return reason == null ? Map.of("node", name()) : Map.of("node", name(), "not_live", reason);
   }
 
   private Map<String, Object> status() {

@@ -1,5 +1,7 @@
 package io.castellan.server.amqpnode;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.config.ClusterFormation;
@@ -9,6 +11,7 @@ import io.castellan.server.amqpnode.PeerDiscovery.Phase;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -27,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -303,6 +307,25 @@ final class EmbeddedStore implements NodeStore {
       broker.close();
       broker = null;
     }
+  }
+
+  @Override
+  public @Nullable String reasonNotInSync() {
+    KafkaBroker running = broker;
+    return running == null || running.health().reasonNotInSync() == null
+        ? null
+        : "the replicas on this node are not in sync";
+  }
+
+  @Override
+  public CompletableFuture<StopVerdict> canStop() {
+    AmqpEnsemble voter = ensemble;
+    KafkaBroker running = broker;
+    CompletableFuture<StopVerdict> quorum =
+        voter == null ? completedFuture(StopVerdict.SAFE) : voter.canStop();
+    return running == null
+        ? quorum
+        : quorum.thenCombine(running.health().canStop(), StopVerdict::and);
   }
 
   @Override

@@ -18,7 +18,7 @@ record KafkaStore(String node, BrokerService kafka) implements NodeStore {
       throw new CommandRefusedException(
           "failed", "The broker of " + node + " is down. See the node's log");
     }
-    return running.logCluster(kafka.ensembleVoters());
+    return running.logCluster();
   }
 
   @Override

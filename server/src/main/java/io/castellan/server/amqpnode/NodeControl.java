@@ -3,11 +3,14 @@ package io.castellan.server.amqpnode;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.health.HealthSource;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.service.BrokerService;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -19,11 +22,12 @@ import org.slf4j.LoggerFactory;
  * Carries out the commands that start and stop a node's application and change its cluster. The
  * methods block. Thread-safe: commands about this node take turns, and so do those about others.
  */
-final class NodeControl implements BrokerService.Dependent, AutoCloseable {
+final class NodeControl implements BrokerService.Dependent, HealthSource, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeControl.class);
 
   private final NodeStore store;
   private final ControlClient peers;
+  private final HealthSource nodeHealth;
   private final boolean readOnlyConsole;
   private final BiConsumer<Lane, Throwable> onLaneFailure;
   private final Object memberChanges = new Object();
@@ -47,12 +51,14 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
       AmqpConfig config,
       NodeStore store,
       ControlClient peers,
+      HealthSource nodeHealth,
       boolean readOnlyConsole,
       BiConsumer<Lane, Throwable> onLaneFailure) {
     this.readOnlyConsole = readOnlyConsole;
     this.config = config;
     this.store = store;
     this.peers = peers;
+    this.nodeHealth = nodeHealth;
     this.onLaneFailure = onLaneFailure;
   }
 
@@ -77,6 +83,35 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
           "The application of " + config.nodeName() + " is not running. Run start_app first");
     }
     return running;
+  }
+
+  /** Returns the health of the whole node, of which this is a part. */
+  HealthSource nodeHealth() {
+    return nodeHealth;
+  }
+
+  @Override
+  public @Nullable String reasonNotReady() {
+    AmqpApp running = app;
+    if (running == null) {
+      return "the AMQP server is " + (isBooting() ? "starting" : "not running");
+    }
+    String reason = running.management().health().reasonNotReady();
+    return reason != null ? reason : store.reasonNotReady();
+  }
+
+  @Override
+  public @Nullable String reasonNotInSync() {
+    String notReady = reasonNotReady();
+    return notReady != null ? notReady : store.reasonNotInSync();
+  }
+
+  @Override
+  public CompletableFuture<StopVerdict> canStop() {
+    AmqpApp running = app;
+    return running == null
+        ? store.canStop()
+        : store.canStop().thenCombine(running.management().health().canStop(), StopVerdict::and);
   }
 
   boolean isBooting() {
@@ -129,7 +164,10 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
       onBooting.run();
       LogCluster cluster = store.startBroker();
 
-      app = new AmqpApp(config, cluster, readOnlyConsole, onLaneFailure, this::onJoining);
+      AmqpApp started =
+          new AmqpApp(config, cluster, readOnlyConsole, onLaneFailure, this::onJoining);
+      started.management().setNodeHealth(nodeHealth);
+      app = started;
     } catch (Exception e) {
       failure = e;
     }

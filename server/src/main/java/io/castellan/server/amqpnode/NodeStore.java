@@ -1,5 +1,6 @@
 package io.castellan.server.amqpnode;
 
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.logs.LogCluster;
 import java.io.IOException;
 import java.util.List;
@@ -9,8 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a node's application runs on: a broker, and that broker's place in a cluster. The methods
  * block. Those that change this node's own state are called by one thread at a time.
+ *
+ * <p>Its health, which never blocks, is that of the servers that no other service of the node runs.
  */
-interface NodeStore extends AutoCloseable {
+interface NodeStore extends HealthSource, AutoCloseable {
   /** Returns the running broker's logs. The wait for a quorum ends only with an interrupt. */
   LogCluster startBroker() throws Exception;
 

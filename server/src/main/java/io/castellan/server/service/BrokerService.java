@@ -5,9 +5,9 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
-import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.ensemble.EmbeddedEnsemble;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
@@ -55,6 +55,14 @@ public final class BrokerService implements Service {
    */
   private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
 
+  private static final HealthSource DOWN =
+      new HealthSource() {
+        @Override
+        public String reasonNotReady() {
+          return "the broker is down because its log directories have failed";
+        }
+      };
+
   /** A server that uses the broker's logs. The supervisor calls it on its lane. */
   public interface Dependent {
     /** Stops using the broker, which is about to be closed. */
@@ -66,7 +74,6 @@ public final class BrokerService implements Service {
 
   private final BrokerConfig config;
   private final boolean supervised;
-  private final @Nullable ZooCfg zooKeeper;
   private final Supplier<@Nullable ZooKeeperServer> localZooKeeper;
   private final @Nullable QuorumService quorumService;
   private final BiConsumer<Lane, Throwable> onLaneFailure;
@@ -88,7 +95,7 @@ public final class BrokerService implements Service {
       @Nullable QuorumService quorumService,
       BiConsumer<Lane, Throwable> onLaneFailure,
       Runnable stopNode) {
-    this.zooKeeper = node.localZooKeeper();
+    ZooCfg zooKeeper = node.localZooKeeper();
     this.config = Objects.requireNonNull(node.broker());
     this.supervised = zooKeeper != null && zooKeeper.ensemble() != null;
     this.localZooKeeper = localZooKeeper;
@@ -197,14 +204,13 @@ public final class BrokerService implements Service {
     return supervisor != null ? supervisor.broker() : unsupervised;
   }
 
-  /** Returns the size of the ZooKeeper ensemble in which this node votes, or 0. */
-  public int ensembleVoters() {
-    ZooEnsemble ensemble = zooKeeper == null ? null : zooKeeper.ensemble();
-    if (ensemble == null) {
-      return zooKeeper == null ? 0 : 1;
+  @Override
+  public @Nullable HealthSource health() {
+    KafkaBroker running = broker();
+    if (running != null) {
+      return running.health();
     }
-    Set<Long> voters = ensemble.membership().voters();
-    return voters.contains(ensemble.own().id()) ? voters.size() : 0;
+    return supervisor == null ? null : DOWN;
   }
 
   /** Returns whether the broker is down after a disk failure while ZooKeeper keeps serving. */

@@ -10,6 +10,7 @@ import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.common.KafkaAcl;
 import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.kafka.broker.KafkaBroker;
@@ -28,7 +29,6 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the web console of a node, and gives it the readiness, metrics and addresses of the node's
+ * Runs the web console of a node, and gives it the health, metrics and addresses of the node's
  * servers. Thread-safe.
  */
 public final class ConsoleService implements Service, LocalServerStatusProvider {
@@ -54,10 +54,9 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   private final Supplier<@Nullable KafkaBroker> runningBroker;
   private final Supplier<@Nullable ZooKeeperServer> runningZooKeeper;
   private final @Nullable ControllerService controller;
-  private final BooleanSupplier amqpIsDown;
+  private final HealthSource nodeHealth;
   private final @Nullable HttpApi managementApi;
   private final @Nullable HttpApi schemaRegistry;
-  private volatile @Nullable String transition = "the server is starting";
   private volatile @Nullable ConsoleServer server;
   private volatile Function<String, @Nullable Boolean> amqpTopics = topic -> null;
   private volatile List<ServerMetricsReader> amqpMetrics = List.of();
@@ -77,12 +76,12 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
       Supplier<@Nullable KafkaBroker> runningBroker,
       Supplier<@Nullable ZooKeeperServer> runningZooKeeper,
       @Nullable ControllerService controller,
-      BooleanSupplier amqpIsDown,
+      HealthSource nodeHealth,
       @Nullable HttpApi managementApi,
       @Nullable HttpApi schemaRegistry) {
     this.schemaRegistry = schemaRegistry;
     this.managementApi = managementApi;
-    this.amqpIsDown = amqpIsDown;
+    this.nodeHealth = nodeHealth;
     this.controller = controller;
     this.config = config;
     this.defaultListener = defaultListener;
@@ -92,9 +91,9 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
 
   /** Returns a console that reports the node as starting, for use before it has any server. */
   public static ConsoleService withoutServers(
-      ServerConfig config, @Nullable String defaultListener) {
+      ServerConfig config, @Nullable String defaultListener, HealthSource nodeHealth) {
     return new ConsoleService(
-        config, defaultListener, () -> null, () -> null, null, () -> false, null, null);
+        config, defaultListener, () -> null, () -> null, null, nodeHealth, null, null);
   }
 
   /**
@@ -130,46 +129,13 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
                 + "=127.0.0.1:8048");
   }
 
-  public void onStarted() {
-    transition = null;
-  }
-
-  public void onStopping() {
-    transition = "the server is shutting down";
+  public boolean isListening() {
+    return server != null;
   }
 
   @Override
-  public @Nullable String reasonNotReady() {
-    ZooKeeperServer zooKeeper = runningZooKeeper.get();
-    if (zooKeeper != null && !zooKeeper.hasQuorum()) {
-      return "ZooKeeper has no quorum";
-    }
-    if (controller != null && !controller.hasQuorum()) {
-      return "the controller quorum has no leader";
-    }
-    String reason = transition;
-    if (reason != null || config.broker() == null) {
-      return reason;
-    }
-    KafkaBroker broker = runningBroker.get();
-    if (broker == null) {
-      return "the broker is down because its log directories have failed";
-    }
-    if (amqpIsDown.getAsBoolean()) {
-      return "the AMQP server is not running";
-    }
-    if (broker.isConnectedToZooKeeper()) {
-      return null;
-    }
-    return "the broker is not connected to "
-        + (config.broker().kraft() == null ? "ZooKeeper" : "the controller");
-  }
-
-  @Override
-  public @Nullable String reasonNotInSync() {
-    KafkaBroker broker = runningBroker.get();
-    String notReady = reasonNotReady();
-    return notReady != null || broker == null ? notReady : broker.reasonNotInSync();
+  public HealthSource nodeHealth() {
+    return nodeHealth;
   }
 
   @Override

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.KraftSettings;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.kafka.kraft.ControllerMonitoring;
 import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.lane.Lane;
@@ -49,10 +50,9 @@ public final class ControllerService implements Service {
     return requireNonNull(config.kraft());
   }
 
-  /** Returns whether the node knows a leader of the quorum. Any thread may call this. */
-  boolean hasQuorum() {
-    KraftNode started = node;
-    return started != null && started.hasQuorum();
+  @Override
+  public @Nullable HealthSource health() {
+    return node;
   }
 
   @Nullable ServerMetricsReader metrics() {

@@ -2,6 +2,7 @@ package io.castellan.server.service;
 
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.ensemble.EmbeddedEnsemble;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.zk.ZooKeeperServer;
 import java.io.IOException;
@@ -37,6 +38,11 @@ public final class QuorumService implements Service {
   public @Nullable ZooKeeperServer server() {
     EmbeddedEnsemble started = quorum;
     return started == null ? null : started.server();
+  }
+
+  @Override
+  public @Nullable HealthSource health() {
+    return server();
   }
 
   /** Returns no lines, because clients do not connect to a controller. */

@@ -1,6 +1,8 @@
 package io.castellan.server.service;
 
+import io.castellan.server.health.HealthSource;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A part of a node, such as a server. The node starts its services in order on one thread, and
@@ -16,6 +18,14 @@ public interface Service extends AutoCloseable {
    * working directory.
    */
   List<String> summary();
+
+  /**
+   * Returns the service's part of the node's health, or null while it has none. Any thread may call
+   * this, also before and during {@link #start}.
+   */
+  default @Nullable HealthSource health() {
+    return null;
+  }
 
   /** Stops the service. Also called, to release what it opened, if {@link #start} has failed. */
   @Override

@@ -3,6 +3,7 @@ package io.castellan.server.service;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZkThreadCounts;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
@@ -47,6 +48,11 @@ public final class ZooKeeperService implements Service {
 
   /** Returns the server, or null until it has started. Any thread may call this. */
   public @Nullable ZooKeeperServer server() {
+    return server;
+  }
+
+  @Override
+  public @Nullable HealthSource health() {
     return server;
   }
 

@@ -251,6 +251,14 @@ class AmqpNodeTest {
     assertEquals("kept", other.peek("classic"));
     assertTool(
         ".*" + node.name + ", status: under maintenance", other, "rabbitmqctl cluster_status");
+    assertEquals("this node is in maintenance mode", node.health().reasonNotReady());
+    assertNull(other.health().reasonNotReady());
+    assertTrue(other.health().canStop().get().losesQuorum());
+    other.notLive = "a thread is stuck";
+    for (String check : List.of("ping", "check_running", "check_virtual_hosts")) {
+      assertTool("69 .*a thread is stuck", other, "rabbitmq-diagnostics " + check);
+    }
+    other.notLive = null;
     assertTool("69 .*Time is up", other, "rabbitmq-upgrade await_online_quorum_plus_one -t 2");
     assertTool(
         "69 .*queue 'classic'", other, "rabbitmq-queues check_if_node_is_mirror_sync_critical");
@@ -377,7 +385,7 @@ class AmqpNodeTest {
     assertEquals("failed", b.refusal("join_cluster?node=" + a.name));
     assertTrue(b.isRunning());
     a.command("stop_app");
-    assertTrue(Objects.requireNonNull(kafka.broker()).isConnectedToZooKeeper());
+    assertTrue(Objects.requireNonNull(kafka.broker()).lifecycle().isConnected());
     assertEquals("has_data", a.refusal("join_cluster?node=" + b.name));
     assertEquals("has_data", a.refusal("reset?force=true"));
     String offline = "forget_cluster_node?offline=true&node=" + b.name;

@@ -1,6 +1,7 @@
 package io.castellan.server.amqpnode;
 
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.ConnectionSource;
@@ -32,7 +33,13 @@ public class RabbitProcess implements AutoCloseable {
     Runnable fail = () -> failed = true;
     node =
         new AmqpNode(
-            AmqpConfig.load(variables), false, null, (lane, cause) -> fail.run(), fail, fail);
+            AmqpConfig.load(variables),
+            false,
+            null,
+            HealthSource.HEALTHY,
+            (lane, cause) -> fail.run(),
+            fail,
+            fail);
     node.wrapServices(service -> new RoutedPort(service, route));
     try {
       node.start();

@@ -19,6 +19,8 @@ import io.castellan.server.amqp.node.ClusterTls;
 import io.castellan.server.amqp.node.Cookie;
 import io.castellan.server.amqp.node.NodeConnector;
 import io.castellan.server.amqp.node.NodeRegistry;
+import io.castellan.server.health.HealthSource;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.json.JsonMappers;
@@ -35,6 +37,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +47,7 @@ final class TestNode implements AutoCloseable {
   private static final int PATIENCE_MS = 120_000;
 
   final String name;
+  volatile @Nullable String notLive;
   final Map<String, String> variables = new HashMap<>();
   @Nullable BrokerService kafka;
 
@@ -70,13 +74,30 @@ final class TestNode implements AutoCloseable {
     return AmqpConfig.load(variables);
   }
 
+  HealthSource health() {
+    return requireNonNull(requireNonNull(node).health());
+  }
+
   /** Begins to start the node, which may then wait for others. */
   TestNode launch() {
+    HealthSource health =
+        new HealthSource() {
+          @Override
+          public @Nullable String reasonNotLive() {
+            return notLive;
+          }
+
+          @Override
+          public CompletableFuture<StopVerdict> canStop() {
+            return health().canStop();
+          }
+        };
     AmqpNode launched =
         new AmqpNode(
             config(),
             false,
             kafka,
+            health,
             (lane, cause) -> failure = cause,
             () -> failure = new AssertionError("the disk has failed"),
             () -> {});

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.startup.ServerConfig;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -62,6 +63,6 @@ class ConsoleServiceTest {
     zooCfg.put("clientPort", Integer.toString(FreePorts.free()));
     ServerConfig config = new ServerConfig(ZooCfg.of(zooCfg, Map.of()), null, null, List.of());
     return new ConsoleService(
-        config, defaultListener, () -> null, () -> null, null, () -> false, null, null);
+        config, defaultListener, () -> null, () -> null, null, HealthSource.HEALTHY, null, null);
   }
 }

@@ -240,11 +240,6 @@ public final class MemoryCluster implements AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Boolean> isCriticalVoter(int nodesDown) {
-      return completedFuture(false);
-    }
-
-    @Override
     public ElectableLog electable(String topic, int partition) {
       return new ElectableLog() {
         @Override

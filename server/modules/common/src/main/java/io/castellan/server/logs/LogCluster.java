@@ -89,14 +89,6 @@ public interface LogCluster {
   /** Returns a topic's own {@code min.insync.replicas}, or 1. */
   int minInSync(String topic);
 
-  /**
-   * Finds out whether the KRaft quorum or the ZooKeeper ensemble may lose its majority without this
-   * node.
-   *
-   * @param nodesDown how many of the other nodes are not running
-   */
-  CompletableFuture<Boolean> isCriticalVoter(int nodesDown);
-
   /** Returns this broker's usable log directories. */
   List<Path> directories();
 

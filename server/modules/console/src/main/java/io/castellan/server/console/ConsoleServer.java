@@ -4,6 +4,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.lifecycle.Closer;
@@ -15,6 +16,7 @@ import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -136,20 +138,12 @@ public final class ConsoleServer implements AutoCloseable {
   private void handle(HttpCall request) {
     boolean isRead = request.method().equals("GET") || request.method().equals("HEAD");
     switch (isRead ? request.path() : "") {
-      case "/health/live" -> request.respond(200, TEXT, "live\n");
-      case "/health/ready" -> {
-        String reason = servers.reasonNotReady();
-        request.respond(
-            reason == null ? 200 : 503,
-            TEXT,
-            reason == null ? "ready\n" : "not ready: " + reason + "\n");
-      }
-      case "/health/in-sync" -> {
-        String reason = servers.reasonNotInSync();
-        request.respond(
-            reason == null ? 200 : 503,
-            TEXT,
-            reason == null ? "in sync\n" : "not in sync: " + reason + "\n");
+      case "/health/live" -> respond(request, "live", servers.nodeHealth().reasonNotLive());
+      case "/health/ready" -> respond(request, "ready", servers.nodeHealth().reasonNotReady());
+      case "/health/in-sync" -> respond(request, "in sync", servers.nodeHealth().reasonNotInSync());
+      case "/health/can-stop" -> {
+        var unused =
+            servers.nodeHealth().canStop().thenAccept(verdict -> respond(request, verdict));
       }
       case "/metrics" -> scrapeWorker.submit(request, () -> scrapeIfAllowed(request));
       default -> {
@@ -159,10 +153,27 @@ public final class ConsoleServer implements AutoCloseable {
           request.respond(
               404,
               TEXT,
-              "Only /metrics, /health/live, /health/ready and /health/in-sync are served.\n");
+              "Only /metrics, /health/live, /health/ready, /health/in-sync and /health/can-stop are served.\n");
         }
       }
     }
+  }
+
+  private static void respond(HttpCall request, String state, @Nullable String reasonNot) {
+    request.respond(
+        reasonNot == null ? 200 : 503,
+        TEXT,
+        (reasonNot == null ? state : "not " + state + ": " + reasonNot) + "\n");
+  }
+
+  private static void respond(HttpCall request, StopVerdict verdict) {
+    int status =
+        switch (verdict.answer()) {
+          case YES -> 200;
+          case NO_REDUNDANCY -> 409;
+          case NOT_NOW -> 503;
+        };
+    request.respond(status, TEXT, verdict.text() + "\n");
   }
 
   private void scrapeIfAllowed(HttpCall request) {

@@ -190,7 +190,7 @@ public final class ClusterMembership {
 
   /** Replicas move only once a majority runs, which may take forgetting further nodes. */
   private boolean canCopy() {
-    return 2L * members.running().size() > members.electorate();
+    return 2L * members.running().size() > members.electorate().size();
   }
 
   private boolean isLeaving(TopicView topic, int partition) {

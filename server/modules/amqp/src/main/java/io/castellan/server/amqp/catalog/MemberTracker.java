@@ -299,9 +299,9 @@ public final class MemberTracker {
   }
 
   /**
-   * Returns how many members count for a majority. One that was drained and then stopped does not.
+   * Returns the members that count for a majority. One that was drained and then stopped does not.
    */
-  public long electorate() {
+  public List<Integer> electorate() {
     List<Integer> replicas = definitionsReplicas();
     return all().stream()
         .map(Member::brokerId)
@@ -310,11 +310,11 @@ public final class MemberTracker {
                 replicas.contains(id)
                     || isRunning(id)
                     || (use(id) == KafkaUse.USED && !cluster.registration(id).cordoned()))
-        .count();
+        .toList();
   }
 
   /** Returns whether this node is cut off from more than half of the members. */
   public boolean isInMinority() {
-    return running().size() * 2L < electorate();
+    return running().size() * 2L < electorate().size();
   }
 }

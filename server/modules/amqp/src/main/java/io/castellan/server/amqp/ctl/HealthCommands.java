@@ -102,7 +102,10 @@ final class HealthCommands {
           both(
               "node_health_check",
               "Checks that the node is running. Deprecated",
-              s -> s.message("Health check passed")));
+              s -> {
+                requireLive(s);
+                s.message("Health check passed");
+              }));
 
   private static final Map<String, String> PROTOCOL_ALIASES =
       Map.of(
@@ -127,12 +130,21 @@ final class HealthCommands {
     s.banner(
         "Will ping %s. This only checks if the OS process is running and accepts the cookie. Timeout: %s ms.",
         s.node(), s.timeoutMs(60));
-    s.client().get("/node/ping");
+    requireLive(s);
     s.message("Ping succeeded");
+  }
+
+  private static void requireLive(CliContext s) {
+    String reason = s.client().get("/node/ping").path("not_live").asText();
+    if (!reason.isEmpty()) {
+      throw CliFailure.error(
+          CliFailure.UNAVAILABLE, "Node " + s.node() + " needs a restart: " + reason);
+    }
   }
 
   private static void checkRunning(CliContext s) {
     s.banner("Checking if RabbitMQ is running on node %s ...", s.node());
+    requireLive(s);
     boolean running = s.client().status().path("running").asBoolean();
     if (!running) {
       throw CliFailure.error(CliFailure.UNAVAILABLE, describeRunning(s, false));

@@ -14,6 +14,7 @@ import io.castellan.server.amqp.connection.Connections;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.NamePattern;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.tls.TlsContext;
 import java.time.Instant;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The probes. One that fails gets 503. */
 record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
@@ -129,25 +131,29 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
             target);
   }
 
+  /** The rest of the node's readiness does not count, because queues outlast a lost controller. */
   private ManagementResponse inService() {
-    return broker.isInMaintenance() ? failed("this node is in maintenance mode") : inCluster();
+    return okUnless(reporter.checks().reasonNotInService(), reporter.nodeHealth().reasonStalled());
   }
 
   private ManagementResponse inCluster() {
-    return broker.members().isInMinority() || reporter.connections().isIsolated()
-        ? failed("this node cannot reach a majority of its cluster")
-        : ok();
+    return okUnless(reporter.checks().reasonNotInCluster(), reporter.nodeHealth().reasonNotLive());
+  }
+
+  private static ManagementResponse okUnless(@Nullable String first, @Nullable String second) {
+    String reason = first != null ? first : second;
+    return reason == null ? ok() : failed(reason);
   }
 
   private ManagementResponse ready() {
-    ManagementResponse service = inService();
+    ManagementResponse service =
+        okUnless(reporter.checks().reasonNotReady(), reporter.nodeHealth().reasonStalled());
     if (service.status() != 200) {
       return service;
     }
-    return !reporter.connections().isSuspended()
-            && reporter.ports().stream().anyMatch(port -> port.protocol().startsWith("amqp"))
+    return reporter.ports().stream().anyMatch(port -> port.protocol().startsWith("amqp"))
         ? belowLimit()
-        : failed("no active listeners found for messaging protocols");
+        : failed(AmqpChecks.NO_LISTENERS);
   }
 
   private ManagementResponse belowLimit() {
@@ -201,10 +207,9 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
         : failed("No active listener", "missing", missing, "protocols", active);
   }
 
-  /** Fails if this node's loss would stop the cluster, or a replicated queue or stream. */
+  /** Fails if this node's loss would stop the cluster, or a replicated queue, stream or topic. */
   private ManagementResponse quorumCritical(ManagementRequest request) {
-    MemberTracker members = broker.members();
-    if (members.all().size() == 1) {
+    if (broker.members().all().size() == 1) {
       return ok("reason", "single node cluster");
     }
     PlacedTopics topics = broker.membership().topics();
@@ -218,24 +223,15 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
           visible);
     }
 
-    // A node in maintenance may be stopped at any moment.
-    long others =
-        members.all().stream()
-            .filter(
-                member ->
-                    member.brokerId() != broker.self().brokerId()
-                        && members.isInService(member.brokerId()))
-            .count();
-    boolean stopsAll =
-        partitions.containsKey(InternalTopic.DEFINITIONS.topic())
-            || 2 * others <= members.electorate()
-            || BlockingWait.result(
-                broker.cluster().isCriticalVoter(members.all().size() - 1 - (int) others));
-    return stopsAll
-        ? failed(
-            "The metadata store would lose its quorum if the target node is shut down",
-            "queues",
-            visible)
+    StopVerdict node = BlockingWait.result(reporter.nodeHealth().canStop());
+    if (node.losesQuorum() || partitions.containsKey(InternalTopic.DEFINITIONS.topic())) {
+      return failed(
+          "The metadata store would lose its quorum if the target node is shut down",
+          "queues",
+          visible);
+    }
+    return node.answer() == StopVerdict.Answer.NOT_NOW
+        ? failed("The target node " + node.text(), "queues", visible)
         : ok();
   }
 
@@ -301,20 +297,7 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
 
   /** A stream that was declared with one replica does not count, or no restart could ever begin. */
   private boolean isCritical(TopicView topic, int partition) {
-    int self = broker.self().brokerId();
-    LogCluster.Placement now = topic.partitions().get(partition);
-    long others =
-        now.isr().stream()
-            .filter(
-                id ->
-                    id != self
-                        && !broker.members().isInMaintenance(id)
-                        && (topic.kind() == TopicView.Kind.STREAM
-                            || broker.members().isRunning(id)))
-            .count();
-    return topic.replicas() > 1
-        && now.replicas().contains(self)
-        && others < topic.kind().minInSync(now.replicas().size());
+    return topic.replicas() > 1 && !reporter.checks().canStop(topic, partition).isSafe();
   }
 
   private ManagementResponse certificates(ManagementRequest request) {

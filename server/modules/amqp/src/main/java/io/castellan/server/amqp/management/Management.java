@@ -5,6 +5,7 @@ import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.amqp.connection.Connections;
 import io.castellan.server.amqp.shovel.Shovels;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
@@ -140,6 +141,16 @@ public final class Management implements HttpApi, AutoCloseable {
     Stream.ofNullable(listeners.remove(plugin))
         .flatMap(List::stream)
         .forEach(open -> open.listener.close());
+  }
+
+  /** Returns the AMQP server's part of its node's health. */
+  public HealthSource health() {
+    return reporter.checks();
+  }
+
+  /** Makes the health checks answer for the whole node, of which {@link #health} must be a part. */
+  public void setNodeHealth(HealthSource node) {
+    reporter.setNodeHealth(node);
   }
 
   /** Returns the plug-ins whose ports are open. */

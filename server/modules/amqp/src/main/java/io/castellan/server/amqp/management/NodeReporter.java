@@ -17,6 +17,7 @@ import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.queue.QueueStats;
 import io.castellan.server.amqp.routing.ExchangeRouter;
 import io.castellan.server.amqp.wire.Tagged;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -92,6 +93,8 @@ final class NodeReporter {
 
   private final AmqpBroker broker;
   private final Connections connections;
+  private final AmqpChecks checks;
+  private volatile HealthSource nodeHealth;
   private final Supplier<List<Listening>> ports;
   private final Supplier<Set<String>> plugins;
   private final LongAdder queuesCreated = new LongAdder();
@@ -104,6 +107,8 @@ final class NodeReporter {
       Supplier<Set<String>> plugins) {
     this.broker = broker;
     this.connections = connections;
+    this.checks = new AmqpChecks(broker, connections);
+    this.nodeHealth = checks;
     this.ports = ports;
     this.plugins = plugins;
     PeerLinks peers = broker.peers();
@@ -139,6 +144,18 @@ final class NodeReporter {
 
   Connections connections() {
     return connections;
+  }
+
+  AmqpChecks checks() {
+    return checks;
+  }
+
+  HealthSource nodeHealth() {
+    return nodeHealth;
+  }
+
+  void setNodeHealth(HealthSource health) {
+    nodeHealth = health;
   }
 
   /** Every node sees every change, so only the queue's owner counts it. */

@@ -75,7 +75,7 @@ class ClusterMembershipTest {
       cluster.stop(3);
       cluster.stop(4);
       broker.membership().forget("node4@localhost", true).get();
-      assertEquals(4, broker.members().electorate());
+      assertEquals(4, broker.members().electorate().size());
     }
   }
 

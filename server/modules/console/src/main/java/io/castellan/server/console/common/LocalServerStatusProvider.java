@@ -1,6 +1,7 @@
 package io.castellan.server.console.common;
 
 import io.castellan.server.config.HostPort;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.metrics.ServerMetricsReader;
@@ -18,20 +19,8 @@ public interface LocalServerStatusProvider {
   /** Used when the console runs standalone, with no broker or ZooKeeper server in its process. */
   LocalServerStatusProvider NONE = new LocalServerStatusProvider() {};
 
-  /**
-   * Returns why the broker or ZooKeeper server in this process cannot serve clients at the moment,
-   * or null if they are ready.
-   */
-  default @Nullable String reasonNotReady() {
-    return null;
-  }
-
-  /**
-   * Returns why a rolling restart must not go on to the next node yet, or null if this one is ready
-   * and its broker is back in its ISRs.
-   */
-  default @Nullable String reasonNotInSync() {
-    return reasonNotReady();
+  default HealthSource nodeHealth() {
+    return HealthSource.HEALTHY;
   }
 
   /** Returns whether the local broker is running and knows of no topic in its cluster. */

@@ -109,7 +109,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
     skipped.add(
         new SkippedHealthCheck(
             "Brokers, partitions and groups", "No broker responds.", List.copyOf(unknown)));
-    String localReason = cluster.servers().reasonNotReady();
+    String localReason = cluster.servers().nodeHealth().reasonNotReady();
     return new ClusterHealthSnapshot(
         null,
         localReason == null ? failure : failure + " This node is not ready: " + localReason + ".",

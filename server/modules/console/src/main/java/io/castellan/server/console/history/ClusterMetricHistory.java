@@ -202,7 +202,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
    * directories.
    */
   synchronized @Nullable MetricHistoryStore store() {
-    if (store == null && !closed && cluster.servers().reasonNotReady() == null) {
+    if (store == null && !closed && cluster.servers().nodeHealth().reasonNotReady() == null) {
       store = MetricHistoryStore.open(config);
     }
     return store;
@@ -261,7 +261,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
             : "The server's log has the details.";
     // Do not log the failure while a local server is not ready, for example during shutdown. That
     // server logs the reason itself.
-    if (failure == null && cluster.servers().reasonNotReady() == null) {
+    if (failure == null && cluster.servers().nodeHealth().reasonNotReady() == null) {
       log.warn(
           "Failed to collect the cluster metrics for the console's charts reason=[{}]",
           e.getMessage());

@@ -7,6 +7,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.StartupTopicSpec;
 import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.config.TransactionSettings;
+import io.castellan.server.health.HealthSource;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumDescriber;
@@ -90,7 +91,7 @@ public final class KafkaBroker implements AutoCloseable {
   private @Nullable BrokerLifecycle lifecycle;
   private @Nullable BrokerAuthManager auth;
   private @Nullable BrokerMetricsPublisher monitoring;
-  private @Nullable IsrRejoinTracker rejoin;
+  private @Nullable BrokerChecks health;
   private @Nullable BrokerNetworkLayer networkLayer;
   private @Nullable DataLayers dataLayers;
   private @Nullable RemoteLogManager remoteLogs;
@@ -208,8 +209,7 @@ public final class KafkaBroker implements AutoCloseable {
     StoredState stored = loadStoredState(network, directories);
     DataLayers data = recoverLogs(network, directories, stored, tiering, onAllLogDirsFailed);
     if (tiering != null) {
-      remoteLogs =
-          tiering.start(stored.settings, lifecycle(), logCluster(network, data, 0), runtime);
+      remoteLogs = tiering.start(stored.settings, lifecycle(), logCluster(network, data), runtime);
       data.storage.partitions().topicStats().markTiered();
       monitoring().declare(remoteLogs::declareMetrics);
     }
@@ -480,8 +480,16 @@ public final class KafkaBroker implements AutoCloseable {
         });
     monitoring().setState(BrokerState.RUNNING);
     network.open(runtime.maintenanceLane());
-    rejoin =
+    IsrRejoinTracker rejoin =
         IsrRejoinTracker.start(lifecycle(), data.storage.partitions(), runtime.maintenanceLane());
+    health =
+        new BrokerChecks(
+            config,
+            lifecycle(),
+            rejoin,
+            this::faults,
+            logCluster(network, data),
+            runtime.maintenanceLane());
   }
 
   /** Returns the bound address of a listener, by its index in the listener config. */
@@ -496,24 +504,13 @@ public final class KafkaBroker implements AutoCloseable {
 
   /** Returns what another server in the process may use of this broker. It holds no state. */
   public LogCluster logCluster() {
-    return logCluster(0);
-  }
-
-  /** Returns the same for a process that is one of this many voters of a ZooKeeper ensemble. */
-  public LogCluster logCluster(int ensembleVoters) {
     DataLayers data = Objects.requireNonNull(dataLayers, "The broker has not started");
-    return logCluster(Objects.requireNonNull(networkLayer), data, ensembleVoters);
+    return logCluster(Objects.requireNonNull(networkLayer), data);
   }
 
-  private BrokerLogCluster logCluster(
-      BrokerNetworkLayer network, DataLayers data, int ensembleVoters) {
+  private BrokerLogCluster logCluster(BrokerNetworkLayer network, DataLayers data) {
     return new BrokerLogCluster(
-        config,
-        lifecycle(),
-        data.storage.replicaManager(),
-        network.forLogCluster(),
-        data.reads,
-        ensembleVoters);
+        config, lifecycle(), data.storage.replicaManager(), network.forLogCluster(), data.reads);
   }
 
   /**
@@ -611,14 +608,8 @@ public final class KafkaBroker implements AutoCloseable {
     runtime.killed().complete(null);
   }
 
-  /** Returns whether the broker is connected to its metadata store. Callable from any thread. */
-  public boolean isConnectedToZooKeeper() {
-    return lifecycle != null && lifecycle.isConnected();
-  }
-
-  /** Returns why the broker is not back in its ISRs, or null if it is. Callable from any thread. */
-  public @Nullable String reasonNotInSync() {
-    return Objects.requireNonNull(rejoin, "The broker has not started").reasonNotInSync();
+  public HealthSource health() {
+    return Objects.requireNonNull(health, "The broker has not started");
   }
 
   /** Hands over leadership, stops serving, leaves the cluster and closes the logs. */

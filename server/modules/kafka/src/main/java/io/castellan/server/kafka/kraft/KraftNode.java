@@ -1,8 +1,10 @@
 package io.castellan.server.kafka.kraft;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.kafka.protocol.metadata.MetadataRecord;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
@@ -11,8 +13,13 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
+import io.castellan.server.health.HealthSource;
+import io.castellan.server.health.QuorumView;
+import io.castellan.server.health.StopRule;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.format.BootstrapRecords;
 import io.castellan.server.kafka.kraft.broker.KraftBrokerLifecycle;
 import io.castellan.server.kafka.kraft.broker.MetadataSource;
@@ -63,12 +70,13 @@ import org.slf4j.LoggerFactory;
  * that role. It has a lane and an event loop of its own, so that clients' load cannot delay the
  * quorum.
  */
-public final class KraftNode implements MetadataSource, AutoCloseable {
+public final class KraftNode implements MetadataSource, HealthSource, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KraftNode.class);
 
   private static final int LANE_CAPACITY = 1 << 17;
   private static final int WAIT_WARNING_MS = 10_000;
   private static final int SHUTDOWN_TIMEOUT_MS = 5_000;
+  private static final String NO_QUORUM = "the controller quorum has no leader";
 
   private final KraftSettings settings;
   private final Closer resources;
@@ -79,6 +87,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
   private final @Nullable QuorumController controller;
   private final MetadataLoader loader;
   private final ControllerFinder controllers;
+  private final ControllerChannel healthChannel;
   private final PreviousRun previousRun;
   private final ControllerListenerConfig listenerConfig;
   private volatile ChannelSecurityInitializer outgoing = ChannelSecurityInitializer.NONE;
@@ -108,6 +117,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
     transport = resources.add(NettyTransport.open("quorum", 1));
     lane = resources.add(new Lane("quorum", LANE_CAPACITY, Clock.SYSTEM, onFailure));
     lane.markBlocking();
+    lane.markVital();
     lane.start();
     BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients =
         (address, client) ->
@@ -150,6 +160,13 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
             clients,
             server == null ? null : server.registry(),
             transport.eventLoops().next());
+    healthChannel =
+        resources.add(
+            new ControllerChannel(
+                controllers,
+                lane,
+                "health-" + settings.nodeId(),
+                settings.quorum().requestTimeoutMs()));
     if (role != null && server != null) {
       startController(config, role, server);
     }
@@ -191,7 +208,9 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
   public static BrokerLifecycle.Connector connector(BiConsumer<Lane, Throwable> onFailure) {
     return (config, clientFactory, directory, resources) ->
         new KraftBrokerLifecycle(
-            config, resources.add(start(config, onFailure)), resources.startLane("controller"));
+            config,
+            resources.add(start(config, onFailure)),
+            resources.startVitalLane("controller"));
   }
 
   private static RaftConfig raftConfig(KraftSettings settings) {
@@ -264,9 +283,35 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
     return transport;
   }
 
-  /** Returns whether the node knows a leader of the quorum. */
-  public boolean hasQuorum() {
-    return raft.leader().hasLeader();
+  @Override
+  public @Nullable String reasonNotReady() {
+    if (raft.isDiskFull()) {
+      return new LocalFault(LocalFault.Kind.METADATA_FULL, settings.metadataDir()).toString();
+    }
+    return raft.hasQuorum() ? null : NO_QUORUM;
+  }
+
+  @Override
+  public CompletableFuture<StopVerdict> canStop() {
+    List<Integer> voters = raft.voters().ids();
+    if (!raft.hasQuorum()) {
+      return completedFuture(StopVerdict.unknown(NO_QUORUM));
+    } else if (voters.size() == 1 || !voters.contains(settings.nodeId())) {
+      return completedFuture(StopRule.majority(settings.nodeId(), voters, voters));
+    }
+    CompletableFuture<StopVerdict> verdict = new CompletableFuture<>();
+    Runnable describe =
+        () ->
+            healthChannel.send(
+                DescribeQuorum.Response.class,
+                (version, versions) -> QuorumView.REQUEST,
+                DescribeQuorum.Response::errorCode,
+                settings.quorum().requestTimeoutMs(),
+                response -> verdict.complete(QuorumView.canStop(settings.nodeId(), response)),
+                verdict::completeExceptionally);
+    // After this delay, only the voters that have fetched since the question count as caught up.
+    lane.execute(() -> lane.schedule(QuorumView.MAX_VOTER_LAG_MS, describe));
+    return verdict;
   }
 
   @Override

@@ -78,7 +78,6 @@ public final class BrokerLogCluster implements LogCluster {
   private final ReplicaManager replicas;
   private final Network network;
   private final Executor reads;
-  private final int ensembleVoters;
   private final String listener;
   private final BrokerClientConfig clientConfig;
   private final TopicAdmin admin;
@@ -88,22 +87,19 @@ public final class BrokerLogCluster implements LogCluster {
    * Creates the view of a broker that has joined its cluster.
    *
    * @param reads threads that may block
-   * @param ensembleVoters the size of the ZooKeeper ensemble in which this process votes, or 0
    */
   public BrokerLogCluster(
       BrokerConfig config,
       BrokerLifecycle lifecycle,
       ReplicaManager replicas,
       Network network,
-      Executor reads,
-      int ensembleVoters) {
+      Executor reads) {
     this.config = config;
     this.metadata = lifecycle.metadataCache();
     this.replicas = replicas;
     this.controller = lifecycle.controllerClient();
     this.network = network;
     this.reads = reads;
-    this.ensembleVoters = ensembleVoters;
     this.listener = config.listeners().interBroker();
     this.clientConfig =
         new BrokerClientConfig(
@@ -166,19 +162,6 @@ public final class BrokerLogCluster implements LogCluster {
   @Override
   public int minInSync(String topic) {
     return MinIsrResolver.resolve(metadata.image(), topic, List.of());
-  }
-
-  @Override
-  public CompletableFuture<Boolean> isCriticalVoter(int nodesDown) {
-    if (!metadata.image().isKraft()) {
-      // Only ZooKeeper's leader knows which voters run, so any node that is down may be one.
-      return CompletableFuture.completedFuture(
-          ensembleVoters > 0 && 2 * (ensembleVoters - nodesDown - 1) <= ensembleVoters);
-    }
-    KafkaSender self = client(brokerId());
-    return self.send(VoterCheck.call())
-        .whenComplete((response, failure) -> self.close())
-        .thenApply(response -> VoterCheck.isCritical(response, brokerId()));
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.membership;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
@@ -161,6 +162,11 @@ public interface BrokerLifecycle extends AutoCloseable {
   /** Returns what on this node keeps the broker from following the metadata, or null. */
   default @Nullable LocalFault metadataFault() {
     return null;
+  }
+
+  /** Finds out whether the store keeps its quorum without a controller that this broker runs. */
+  default CompletableFuture<StopVerdict> canStop() {
+    return CompletableFuture.completedFuture(StopVerdict.SAFE);
   }
 
   /**

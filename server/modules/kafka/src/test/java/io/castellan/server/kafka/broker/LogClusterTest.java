@@ -257,16 +257,6 @@ class LogClusterTest {
   }
 
   @Test
-  void aZooKeeperVoterIsCriticalWhileTheSpareVotersMayBeDown() throws Exception {
-    KafkaBroker broker = cluster.broker(0);
-    assertFalse(broker.logCluster().isCriticalVoter(2).get());
-    assertFalse(broker.logCluster(3).isCriticalVoter(0).get());
-    assertTrue(broker.logCluster(3).isCriticalVoter(1).get());
-    assertFalse(broker.logCluster(5).isCriticalVoter(1).get());
-    assertTrue(broker.logCluster(1).isCriticalVoter(0).get());
-  }
-
-  @Test
   void aPeerConnectionIsARawStream() throws Exception {
     assertThrows(ExecutionException.class, () -> logs(0).connectPeer(2, channel -> {}).get());
     assertThrows(ExecutionException.class, () -> logs(0).connectPeer(7, channel -> {}).get());

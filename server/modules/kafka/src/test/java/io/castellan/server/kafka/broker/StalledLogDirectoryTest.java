@@ -89,6 +89,9 @@ class StalledLogDirectoryTest {
           Path checkpoint = healthy.resolve("replication-offset-checkpoint");
           Await.strictly(() -> Files.readAllLines(checkpoint).contains("healthy-leader 0 1"));
           assertRejected(cluster, "stalled-leader");
+          assertEquals(
+              "a log directory does not respond (" + stalled + ")",
+              cluster.broker(BROKER).health().reasonNotReady());
 
           // The StopReplica request for this topic cannot finish on the stalled disk. It must not
           // block the controller's later requests.
@@ -118,6 +121,7 @@ class StalledLogDirectoryTest {
         Await.strictly(
             () -> !lines.containing("no longer stalled", "directory=" + stalled).isEmpty());
         Await.strictly(() -> Files.notExists(stalled.resolve("stalled-follower-0")));
+        Await.strictly(() -> cluster.broker(BROKER).health().reasonNotReady() == null);
         move(admin, "stalled-leader", healthy);
         assertEquals(2, offsetOf(send(producer, "stalled-leader")));
       }

@@ -13,6 +13,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.LogDirLimits;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
@@ -453,6 +454,11 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
     return node.controllers().raft().isDiskFull()
         ? new LocalFault(LocalFault.Kind.METADATA_FULL, settings.metadataDir())
         : null;
+  }
+
+  @Override
+  public CompletableFuture<StopVerdict> canStop() {
+    return node.canStop();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.kraft.broker;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafka.kraft.client.ControllerFinder;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
@@ -40,6 +41,9 @@ public interface MetadataSource {
   FinalizedFeatures features();
 
   boolean isActiveController();
+
+  /** Finds out whether the quorum keeps its majority without this node. */
+  CompletableFuture<StopVerdict> canStop();
 
   PartitionReplicationStats replicationStats();
 
