@@ -84,12 +84,14 @@ public final class TestEnsemble implements AutoCloseable {
     return this;
   }
 
+  URI adminUri(long id, String command) {
+    InetSocketAddress address = requireNonNull(requireNonNull(servers.get(id)).adminAddress());
+    return URI.create("http://127.0.0.1:" + address.getPort() + "/commands/" + command);
+  }
+
   /** Runs an AdminServer command on a server and returns the response body. */
   String adminCommand(long id, String command) throws IOException {
-    InetSocketAddress address =
-        Objects.requireNonNull(Objects.requireNonNull(servers.get(id)).adminAddress());
-    URI uri = URI.create("http://127.0.0.1:" + address.getPort() + "/commands/" + command);
-    try (InputStream in = uri.toURL().openStream()) {
+    try (InputStream in = adminUri(id, command).toURL().openStream()) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }

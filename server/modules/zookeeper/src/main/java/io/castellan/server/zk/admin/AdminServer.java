@@ -37,6 +37,11 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
   /** Limit on concurrent responses that list all connections, sessions or watches. */
   private static final int MAX_LARGE_RESPONSES_IN_FLIGHT = 4;
 
+  /** How long a restore waits for the election that the restore of another member has caused. */
+  private static final int RESTORE_WAIT_MS = 10_000;
+
+  private static final int POLL_MS = 100;
+
   private static final String ALLOW = "GET, HEAD, POST, OPTIONS";
 
   private final AdminContext context;
@@ -138,19 +143,27 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
     } else if (!command.method().equals(call.method().equals("HEAD") ? "GET" : call.method())) {
       rejectMethod(call);
     } else if (command.requiresServing()) {
-      context.query(
-          context::isServing,
-          serving -> {
-            if (serving) {
-              dispatch(call, command);
-            } else {
-              respond(call, name, CommandResponse.error(AdminContext.NOT_SERVING));
-            }
-          },
-          () -> respond(call, name, CommandResponse.failed()));
+      dispatchIfServing(call, name, command, command.method().equals("POST") ? RESTORE_WAIT_MS : 0);
     } else {
       dispatch(call, command);
     }
+  }
+
+  private void dispatchIfServing(
+      HttpCall call, String name, AdminServerCommand command, int waitMs) {
+    context.query(
+        context::isServing,
+        serving -> {
+          if (serving) {
+            dispatch(call, command);
+          } else if (waitMs > 0) {
+            Runnable retry = () -> dispatchIfServing(call, name, command, waitMs - POLL_MS);
+            context.lane().execute(() -> context.lane().schedule(POLL_MS, retry));
+          } else {
+            respond(call, name, CommandResponse.error(AdminContext.NOT_SERVING));
+          }
+        },
+        () -> respond(call, name, CommandResponse.failed()));
   }
 
   private void dispatch(HttpCall call, AdminServerCommand command) {

@@ -5,6 +5,7 @@ import io.castellan.server.http.HttpCall;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.heap.HeapTooSmallException;
 import io.castellan.server.zk.pipeline.ZkSnapshotPersister;
+import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -27,10 +28,13 @@ import org.slf4j.LoggerFactory;
  * command.
  *
  * <p>The request body is streamed to a file in the snapshot directory and loaded into a separate
- * tree, which does not affect clients. The ensemble lane then closes every connection, waits for
- * outstanding writes, writes the new state as a snapshot and installs it, blocking for as long as
- * that takes. The new state is therefore on disk before any transaction builds on it, and a crash
- * at any point leaves either the old or the new state.
+ * tree, which does not affect clients. A member of an ensemble passes that tree to its quorum peer,
+ * which restores all members.
+ *
+ * <p>On a standalone server, the ensemble lane then closes every connection, waits for outstanding
+ * writes, writes the new state as a snapshot and installs it, blocking for as long as that takes.
+ * The new state is therefore on disk before any transaction builds on it, and a crash at any point
+ * leaves either the old or the new state.
  *
  * <p>The new zxid is the greater of the snapshot's zxid and this server's last zxid plus one. If
  * the zxid went backwards, the old transaction logs would be replayed over the new state.
@@ -85,15 +89,6 @@ public final class ZkSnapshotRestorer {
         .background()
         .execute(
             () -> {
-              if (!context.ensemble().isStandalone()) {
-                // Reject the restore in an ensemble, because replacing one member's data would make
-                // that member diverge from the others.
-                onComplete.accept(
-                    RestoreResult.failed(
-                        "Restore is supported only on a standalone server, but this server is a"
-                            + " member of an ensemble"));
-                return;
-              }
               if (inProgress) {
                 onComplete.accept(RestoreResult.failed("Another restore is in progress"));
                 return;
@@ -123,7 +118,7 @@ public final class ZkSnapshotRestorer {
     private final Path file;
     private final Consumer<RestoreResult> onComplete;
     private @Nullable FileChannel out;
-    private @Nullable IOException failure;
+    private @Nullable Exception failure;
 
     Upload(Path file, Consumer<RestoreResult> onComplete) {
       this.file = file;
@@ -138,7 +133,7 @@ public final class ZkSnapshotRestorer {
               () -> {
                 try {
                   store(chunk);
-                } catch (IOException e) {
+                } catch (IOException | StorageException e) {
                   failure = e;
                   discardFile();
                 } finally {
@@ -156,6 +151,7 @@ public final class ZkSnapshotRestorer {
       }
       FileChannel channel = out;
       if (channel == null) {
+        directories.ensureDirectories();
         channel =
             FileChannel.open(
                 file,
@@ -246,6 +242,15 @@ public final class ZkSnapshotRestorer {
           RestoreResult.failed("The snapshot is corrupt or truncated: " + e.getMessage()));
       return;
     }
+    if (!context.ensemble().isStandalone()) {
+      context
+          .lane()
+          .execute(
+              () ->
+                  restoreEnsemble(
+                      loaded, outcome -> report(outcome, loaded, startNanos, onComplete)));
+      return;
+    }
     // Install the restored data tree from a timer, because timers always run on the lane's own
     // thread. An ordinary task could run on an event loop thread, which must not block while the
     // snapshot is written.
@@ -267,7 +272,43 @@ public final class ZkSnapshotRestorer {
           .schedule(DRAIN_POLL_INTERVAL_MS, () -> installTree(loaded, startNanos, onComplete));
       return;
     }
-    RestoreResult outcome = replaceTree(loaded);
+    report(replaceTree(loaded), loaded, startNanos, onComplete);
+  }
+
+  private void restoreEnsemble(ZnodeTree loaded, Consumer<RestoreResult> onComplete) {
+    ZkWritePipeline ensemble = context.ensemble();
+    ensemble.restoreEnsemble(
+        new ZkSnapshotContents(loaded.lastZxid(), loaded.sessions(), loaded.image()),
+        error -> {
+          if (error == null) {
+            ensemble.afterPendingActions(() -> saveTree(onComplete));
+          } else {
+            log.warn("Restore failed: {}", error);
+            onComplete.accept(RestoreResult.failed(error));
+          }
+        });
+  }
+
+  /** The operator may have moved this member's files away after it had copied the restored tree. */
+  private void saveTree(Consumer<RestoreResult> onComplete) {
+    context.ensemble().rollLog();
+    context
+        .snapshots()
+        .takeAndNotify(
+            context.ensemble().snapshotImage(),
+            directories::writeSnapshot,
+            (zxid, file) ->
+                onComplete.accept(
+                    file == null
+                        ? RestoreResult.failed("Failed to write the snapshot; see the server log")
+                        : new RestoreResult(zxid, null, false)));
+  }
+
+  private void report(
+      RestoreResult outcome,
+      ZnodeTree loaded,
+      long startNanos,
+      Consumer<RestoreResult> onComplete) {
     long elapsedMs = TimeUnit.NANOSECONDS.toMillis(context.lane().clock().nanoTime() - startNanos);
     context
         .background()

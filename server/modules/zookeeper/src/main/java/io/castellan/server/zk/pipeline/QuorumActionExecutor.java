@@ -1,7 +1,10 @@
 package io.castellan.server.zk.pipeline;
 
 import io.castellan.server.zk.tree.ImmutableDataTree;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.zab.ZabAction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Executes the Zab actions that occur only in quorum mode, not on a standalone server. */
 public interface QuorumActionExecutor {
@@ -31,4 +34,7 @@ public interface QuorumActionExecutor {
 
   /** Runs a task on an event loop after a delay. The task must not block. */
   void schedule(long nanos, Runnable task);
+
+  /** Restores a snapshot on the whole ensemble. The callback receives null, or why that failed. */
+  void restore(ZkSnapshotContents snapshot, Consumer<@Nullable String> onDone);
 }

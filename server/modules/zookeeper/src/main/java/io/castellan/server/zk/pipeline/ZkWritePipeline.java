@@ -28,8 +28,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -194,6 +196,11 @@ public final class ZkWritePipeline {
   public void restore(ZnodeTree restoredTree, long zxid) {
     replaceTree(restoredTree, zxid);
     logAppender.roll();
+  }
+
+  /** See {@link QuorumActionExecutor#restore}. Not for a standalone server. */
+  public void restoreEnsemble(ZkSnapshotContents snapshot, Consumer<@Nullable String> onDone) {
+    Objects.requireNonNull(actionExecutor).restore(snapshot, onDone);
   }
 
   /**

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   private final QuorumPeerConfig config;
   private final QuorumConfigManager quorumConfig;
   private final ZabDiskActionExecutor storage;
+  private final LongSupplier electionZxid;
   private final Listener listener;
   private final ElectionConnectionManager port;
   private final FastLeaderElection election;
@@ -60,6 +62,9 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
      */
     void onElectionAbandoned();
 
+    /** Called if this server leads, and must step down for one that restores a snapshot. */
+    void onRestoreAnnounced(long server);
+
     /**
      * Called after this server has adopted a newer ensemble config. The leader election must then
      * restart.
@@ -72,6 +77,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
       QuorumPeerConfig config,
       QuorumConfigManager quorumConfig,
       ZabDiskActionExecutor storage,
+      LongSupplier electionZxid,
       NettyTransport transport,
       Listener listener) {
     this.lane = pipeline.lane();
@@ -79,6 +85,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     this.config = config;
     this.quorumConfig = quorumConfig;
     this.storage = storage;
+    this.electionZxid = electionZxid;
     this.listener = listener;
     this.port = new ElectionConnectionManager(lane, transport, config.electionAddresses(), this);
     FastLeaderElectionTimeouts timeouts =
@@ -95,7 +102,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     LostLog lost = storage.lostLog();
     return new FastLeaderElectionCandidate(
         config.quorumConfig().quorumVerifier(),
-        pipeline.tree().lastZxid(),
+        electionZxid.getAsLong(),
         storage.currentEpoch(),
         lost == null ? 0 : lost.maxZxid(),
         quorumConfig.isObserver(),
@@ -204,6 +211,9 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
       return;
     }
     poll.onAnswer(from, message);
+    if (election.yieldsTo(from, message)) {
+      listener.onRestoreAnnounced(from);
+    }
     if (deferred != null) {
       deferred.put(from, message);
       return;

@@ -15,6 +15,7 @@ import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.store.DiffSyncTxnLogReader;
 import io.castellan.server.zk.tree.ImmutableDataTree;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.zab.ConnectedLearnerRegistry;
 import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabMessage;
@@ -268,6 +269,11 @@ public final class QuorumPeer
   @Override
   public void onDigestMismatch(long zxid, ImmutableDataTree before) {
     lifecycle.onDigestMismatch(zxid, before);
+  }
+
+  @Override
+  public void restore(ZkSnapshotContents snapshot, Consumer<@Nullable String> onDone) {
+    lifecycle.restore(snapshot, onDone);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.store.TxnLogWitness.LostLog;
 import io.castellan.server.zk.tree.ImmutableDataTree;
+import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.zab.QuorumPeerLogPosition;
 import io.castellan.server.zk.zab.WrongEnsembleDataDetector;
 import io.castellan.server.zk.zab.ZabAction;
@@ -24,6 +25,8 @@ import io.castellan.zk.protocol.quorum.PeerState;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,6 +61,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   private final QuorumPeerRoleFactory roleFactory;
   private final ZabConnectionManager connections;
   private final FastLeaderElectionDriver electionDriver;
+  private final EnsembleRestore restore;
   private final QuorumMetrics metrics;
   private final WrongEnsembleDataDetector foreignEpochDetector;
   private long lookingSinceMs;
@@ -97,8 +101,10 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     this.connections = connections;
     this.metrics = metrics;
     this.foreignEpochDetector = new WrongEnsembleDataDetector(config.timeouts());
+    this.restore = new EnsembleRestore(pipeline, config, storage, roleFactory.committedLog());
     this.electionDriver =
-        new FastLeaderElectionDriver(pipeline, config, quorumConfig, storage, transport, this);
+        new FastLeaderElectionDriver(
+            pipeline, config, quorumConfig, storage, restore::electionZxid, transport, this);
   }
 
   FastLeaderElectionDriver electionDriver() {
@@ -125,7 +131,31 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
       long timeoutMs = Math.max(MIN_READ_ONLY_DELAY_MS, config.timeouts().tickMs());
       lane.schedule(timeoutMs, () -> serveReadOnly(startGeneration));
     }
+    restore.onLooking();
+    limitRestore();
     electionDriver.lookForLeader();
+  }
+
+  void restore(ZkSnapshotContents snapshot, Consumer<@Nullable String> onDone) {
+    restore.begin(snapshot, onDone);
+    limitRestore();
+  }
+
+  /** Fails a restore if an election takes initLimit, so that it cannot take effect much later. */
+  private void limitRestore() {
+    if (restore.isPending()) {
+      long startGeneration = roleGeneration;
+      lane.schedule(
+          config.timeouts().initMs(),
+          () -> {
+            if (startGeneration == roleGeneration
+                && restore.isPending()
+                && electionDriver.isLooking()) {
+              restore.failUnelected();
+              lookForLeader();
+            }
+          });
+    }
   }
 
   /** Says why a server without its log has no leader, and goes on if the loss is accepted. */
@@ -164,6 +194,11 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   }
 
   @Override
+  public void onRestoreAnnounced(long server) {
+    leave("server " + server + " is restoring a snapshot");
+  }
+
+  @Override
   public void onElected(ZabElectionResult result) {
     roleGeneration++;
     if (pipeline.isReadOnly()) {
@@ -181,14 +216,17 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
         result.round());
     metrics.onElected(nowMs() - lookingSinceMs);
     long startGeneration = roleGeneration;
-    storage.readDiskState(
-        config.serverId(),
-        !electionDriver.maySupport(result.vote()),
+    if (result.state() == PeerState.LEADING) {
+      restore.onElected();
+    }
+    boolean abstains = !electionDriver.maySupport(result.vote());
+    Consumer<QuorumPeerLogPosition> start =
         diskState -> {
           if (startGeneration == roleGeneration && !electionDriver.isLooking()) {
             startRole(result, diskState);
           }
-        });
+        };
+    pipeline.afterPendingActions(() -> storage.readDiskState(config.serverId(), abstains, start));
   }
 
   private void startRole(ZabElectionResult result, QuorumPeerLogPosition diskState) {
@@ -268,6 +306,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
         electionDriver.leader(),
         epoch,
         Zxid.hex(pipeline.tree().lastZxid()));
+    restore.onServing();
   }
 
   /** Switches to the leader that a reconfig designated, without an election. */

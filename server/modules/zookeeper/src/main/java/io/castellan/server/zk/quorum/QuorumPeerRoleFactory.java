@@ -44,6 +44,10 @@ public final class QuorumPeerRoleFactory {
     this.preparerFactory = preparerFactory;
   }
 
+  CommittedProposalCache committedLog() {
+    return committedLog;
+  }
+
   ZabLeaderRole newLeader(QuorumPeerLogPosition diskState) {
     pipeline.sessions().collectTouches(false);
     return new ZabLeaderRole(

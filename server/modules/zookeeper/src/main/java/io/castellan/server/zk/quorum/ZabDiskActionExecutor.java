@@ -74,6 +74,10 @@ public final class ZabDiskActionExecutor {
     diverged = null;
   }
 
+  long acceptedEpoch() {
+    return acceptedEpoch;
+  }
+
   long currentEpoch() {
     return currentEpoch;
   }
@@ -215,7 +219,7 @@ public final class ZabDiskActionExecutor {
    */
   private Runnable install(ZkSnapshotContents image) {
     log.info(
-        "Replacing the local ZooKeeper data with a snapshot from the leader zxid={} nodes={}",
+        "Replacing the local ZooKeeper data with a snapshot zxid={} nodes={}",
         Zxid.hex(image.zxid()),
         image.tree().count());
     store.install(image);

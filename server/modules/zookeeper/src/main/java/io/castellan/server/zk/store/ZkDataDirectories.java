@@ -305,6 +305,11 @@ public final class ZkDataDirectories implements AutoCloseable {
     return ZkDataDirLayout.unfinished(layout.snapshotDirectory().resolve("restore"));
   }
 
+  /** Creates the directories again if they were moved away. Callable from any thread. */
+  public void ensureDirectories() {
+    txnLog.volumes().ensureDirectories();
+  }
+
   /**
    * Loads an uploaded snapshot into a tree, sets the tree's zxid from the snapshot's trailer, and
    * deletes the file.

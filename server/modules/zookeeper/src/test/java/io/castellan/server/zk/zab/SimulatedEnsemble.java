@@ -7,6 +7,7 @@ import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.server.simulation.SimulatedNetwork;
 import io.castellan.server.simulation.SimulatedNetworkFaultConfig;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
+import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
@@ -146,6 +147,28 @@ final class SimulatedEnsemble {
     }
   }
 
+  /** Starts servers that keep restoring. A restore ends sessions, so only the servers write. */
+  void startWithRestores() {
+    hosts().forEach(SimulatedHost::start);
+    writeNow();
+    restoreNow();
+  }
+
+  private void restoreNow() {
+    if (faultsStopped) {
+      return;
+    }
+    SimulatedZabServer server = anyServer();
+    if (server.isServing() && quorum().weight(server.id()) > 0) {
+      server.restore();
+    }
+    simulation.after(simulation.between(0, 3 * MAX_PAUSE_MS), this::restoreNow);
+  }
+
+  private JointQuorumVerifier quorum() {
+    return new QuorumConfigTracker(membership, membership, false).quorumVerifier();
+  }
+
   void endWrites() {
     writesStopped = true;
   }
@@ -195,10 +218,7 @@ final class SimulatedEnsemble {
     SimulatedZabServer victim = anyServer();
     Set<Long> intact = new HashSet<>(membership.voters());
     intact.removeIf(id -> id == victim.id() || server(id).hasLostLog());
-    if (!keepsQuorum
-        || new QuorumConfigTracker(membership, membership, false)
-            .quorumVerifier()
-            .isQuorum(intact)) {
+    if (!keepsQuorum || quorum().isQuorum(intact)) {
       victim.loseLog();
     }
     simulation.after(simulation.between(0, 6 * MAX_PAUSE_MS), () -> loseLogs(keepsQuorum));

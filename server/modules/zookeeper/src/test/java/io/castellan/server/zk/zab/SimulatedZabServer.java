@@ -62,6 +62,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private boolean leaving;
   private boolean adopting;
   private boolean needsFullSync;
+  private boolean restoring;
 
   /** The highest zxid that a lost log may have had, or 0. It is kept on another disk. */
   private long lostZxid;
@@ -150,6 +151,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     leaving = false;
     adopting = false;
     needsFullSync = false;
+    restoring = false;
     serving = false;
     role = new ZabLookingRole();
     sessions.restart();
@@ -188,6 +190,20 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     host.start();
   }
 
+  /** Stands for election with a restored tree, and sometimes withdraws as on a timeout. */
+  void restore() {
+    restoring = true;
+    leave("a snapshot is being restored");
+    host.after(
+        simulation.between(0, TIMEOUTS.initMs()),
+        () -> {
+          if (restoring && Objects.requireNonNull(election).state() == PeerState.LOOKING) {
+            restoring = false;
+            lookForLeader();
+          }
+        });
+  }
+
   boolean hasLostLog() {
     return lostZxid != 0;
   }
@@ -199,7 +215,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   private FastLeaderElectionCandidate candidateState() {
     return quorumConfig.candidateState(
-        tree.lastZxid(),
+        restoring ? Zxid.last(currentEpoch) : tree.lastZxid(),
         currentEpoch,
         cluster.injectedBug == InjectedZabBug.VOTES_WITHOUT_ITS_LOG ? 0 : lostZxid);
   }
@@ -215,6 +231,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   void onNotification(long from, ElectionMessage message) {
     FastLeaderElection current = election;
     if (current == null) {
+      return;
+    }
+    if (current.yieldsTo(from, message)) {
+      leave("server " + from + " is restoring a snapshot");
       return;
     }
     Membership newer =
@@ -268,6 +288,10 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private void begin(ZabElectionResult result) {
     roleGeneration++;
     simulation.trace("server " + id() + " " + result);
+    if (restoring && result.state() == PeerState.LEADING) {
+      committedLog.clear();
+      install(AckedWritesSurviveInvariant.restoredState(newTree(), Zxid.last(currentEpoch)));
+    }
     QuorumPeerLogPosition diskState =
         new QuorumPeerLogPosition(
             id(),
@@ -611,8 +635,12 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     Objects.requireNonNull(election).onEpochEstablished(serve.epoch());
     if (role instanceof ZabLeaderRole) {
       cluster.checker.onEstablished(id(), serve.epoch(), tree);
+      if (restoring) {
+        cluster.checker.onRestored(tree.lastZxid());
+      }
       tree.beginEpoch(serve.lastZxid());
     }
+    restoring = false;
   }
 
   private void switchLeader(long leader) {

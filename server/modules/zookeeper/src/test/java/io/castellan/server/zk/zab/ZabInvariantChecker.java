@@ -41,6 +41,12 @@ final class ZabInvariantChecker {
   int handovers;
 
   int lostLogs;
+  int restores;
+
+  void onRestored(long zxid) {
+    restores++;
+    writes.onRestored(zxid);
+  }
 
   void onEstablished(long server, long epoch, ZnodeTree tree) {
     leaders.onEstablished(server, epoch);

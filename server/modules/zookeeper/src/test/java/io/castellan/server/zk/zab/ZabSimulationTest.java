@@ -50,6 +50,24 @@ class ZabSimulationTest {
     assertTrue(lostLogs > SEEDS / 2, lostLogs + " lost logs");
   }
 
+  @ParameterizedTest
+  @CsvSource({"3, 1", "5, 0"})
+  void restoreReachesAllServersOrNone(int voters, int observers) {
+    int restores = 0;
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      SimulatedEnsemble cluster =
+          new SimulatedEnsemble(seed, voters, observers, InjectedZabBug.NONE);
+      cluster.startWithRestores();
+      if (seed % 2 == 0) {
+        cluster.loseLogs(true);
+      }
+      injectFaults(cluster);
+      cluster.awaitConvergence();
+      restores += cluster.checker.restores;
+    }
+    assertTrue(restores > SEEDS / 2, restores + " restores");
+  }
+
   @Test
   void simulationCoversDiffTruncAndSnapSync() {
     Map<LearnerSyncPlan.Kind, Integer> syncs = new EnumMap<>(LearnerSyncPlan.Kind.class);

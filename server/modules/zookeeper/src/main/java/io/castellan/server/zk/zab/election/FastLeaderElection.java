@@ -1,5 +1,6 @@
 package io.castellan.server.zk.zab.election;
 
+import io.castellan.server.zk.zab.Zxid;
 import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
@@ -141,6 +142,15 @@ public final class FastLeaderElection {
    */
   public boolean isAbandoned() {
     return state == PeerState.LEADING && awaitingEstablishment && !hasQuorum();
+  }
+
+  /** Returns whether this server leads an epoch that the sender wants to end with a restore. */
+  public boolean yieldsTo(long from, ElectionMessage message) {
+    return state == PeerState.LEADING
+        && !awaitingEstablishment
+        && message.state() == PeerState.LOOKING
+        && voteOf(message).equals(new Vote(from, Zxid.last(vote.peerEpoch()), vote.peerEpoch()))
+        && candidateState.quorumVerifier().weight(from) != 0;
   }
 
   /** Updates the quorum verifier and the config sent in notifications after a reconfig. */

@@ -1,0 +1,157 @@
+package io.castellan.server.zk;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.zk.store.ZkDataDirLayout;
+import io.castellan.testing.RealTimers;
+import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The procedures of ZooKeeper's "Snapshot and Restore Guide". */
+@Tag("slow")
+@RealTimers
+class EnsembleRestoreTest {
+  private static final HttpClient HTTP =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @TempDir Path directory;
+
+  @Test
+  void membersAreRestoredInTurnAfterTheirFilesWereMovedAway() throws Exception {
+    try (TestEnsemble ensemble = ensemble("a", 3, 1)) {
+      byte[] snapshot = snapshotBeforeAMistake(ensemble);
+      assertEquals(List.of("kept", "mistake"), ensemble.znodes(4));
+      assertTrue(restore(ensemble, 4, snapshot).get().body().contains("Restore a voting member"));
+      for (long id = 1; id <= 4; id++) {
+        Files.move(ensemble.dataDir(id).resolve("version-2"), directory.resolve("data" + id));
+        Files.move(ensemble.logDir(id).resolve("version-2"), directory.resolve("log" + id));
+        assertRestored(restore(ensemble, id, snapshot));
+        assertTrue(
+            ZkDataDirLayout.of(ensemble.dataDir(id), ensemble.logDir(id)).snapshots().size() > 0);
+      }
+      assertEquals(1, ensemble.awaitLeader(), "only the first restore needs an election");
+      ensemble.create(2, "/new");
+      LongStream.rangeClosed(1, 4).forEach(ensemble::stop);
+      ensemble.startAll();
+      assertEverywhere(ensemble, 4, "kept", "new");
+    }
+  }
+
+  @Test
+  void memberThatWasDownDoesNotUndoTheLeadersRestore() throws Exception {
+    try (TestEnsemble ensemble = ensemble("a", 3, 0).with("syncLimit", "10")) {
+      byte[] snapshot = snapshotBeforeAMistake(ensemble);
+      ensemble.stop(3);
+      ensemble.stop(2);
+      ensemble.start(2);
+      long leader = ensemble.awaitLeader();
+      assertRestored(restore(ensemble, leader, snapshot));
+      ensemble.stop(1);
+      ensemble.stop(2);
+      ensemble.start(3);
+      ensemble.start(3 - leader);
+      ensemble.awaitLeader();
+      assertEquals(List.of("kept"), ensemble.znodes(3));
+    }
+  }
+
+  @Test
+  void newEnsembleIsSeededThroughAllMembersAtOnceAndContinuesTheZxids() throws Exception {
+    byte[] snapshot;
+    try (TestEnsemble old = ensemble("old", 2, 0)) {
+      Path files = Files.createDirectory(old.dataDir(1).resolve("version-2"));
+      Files.writeString(files.resolve("acceptedEpoch"), "50");
+      snapshot = snapshotBeforeAMistake(old);
+    }
+    try (TestEnsemble ensemble = ensemble("new", 3, 0)) {
+      ensemble.startAll();
+      ensemble.awaitLeader();
+      LongStream.rangeClosed(1, 3)
+          .mapToObj(id -> restore(ensemble, id, snapshot))
+          .toList()
+          .forEach(EnsembleRestoreTest::assertRestored);
+      assertEverywhere(ensemble, 3, "kept");
+      ensemble.create(1, "/new");
+      ZooKeeper client = ensemble.client(1);
+      assertTrue(
+          client.exists("/new", false).getCzxid() > client.exists("/kept", false).getCzxid());
+      client.close();
+    }
+  }
+
+  /** The stalled log keeps the leader from voting once it has stepped down. */
+  @Test
+  void restoreThatIsNotElectedFailsAndNeverTakesEffect() throws Exception {
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    try (TestEnsemble ensemble = ensemble("a", 2, 0).with("initLimit", "10")) {
+      byte[] snapshot = snapshotBeforeAMistake(ensemble);
+      long leader = ensemble.awaitLeader();
+      try {
+        ensemble.stallLog(leader, disk);
+        assertEquals(500, restore(ensemble, 3 - leader, snapshot).get().statusCode());
+      } finally {
+        disk.complete(null);
+      }
+      assertEverywhere(ensemble, 2, "kept", "mistake");
+    }
+  }
+
+  private TestEnsemble ensemble(String name, int voters, int observers) throws IOException {
+    return new TestEnsemble(directory.resolve(name), voters, observers)
+        .withSeparateLogs()
+        .with("admin.serverAddress", "127.0.0.1")
+        .with("admin.serverPort", "0")
+        .with("admin.rateLimiterIntervalInMS", "0");
+  }
+
+  private static byte[] snapshotBeforeAMistake(TestEnsemble ensemble) throws Exception {
+    ensemble.startAll();
+    ensemble.awaitLeader();
+    ensemble.create(1, "/kept");
+    byte[] snapshot =
+        HTTP.send(request(ensemble, 1, "snapshot").build(), BodyHandlers.ofByteArray()).body();
+    ensemble.create(1, "/mistake");
+    return snapshot;
+  }
+
+  private static CompletableFuture<HttpResponse<String>> restore(
+      TestEnsemble ensemble, long id, byte[] snapshot) {
+    return HTTP.sendAsync(
+        request(ensemble, id, "restore")
+            .POST(HttpRequest.BodyPublishers.ofByteArray(snapshot))
+            .build(),
+        BodyHandlers.ofString());
+  }
+
+  private static HttpRequest.Builder request(TestEnsemble ensemble, long id, String command) {
+    return HttpRequest.newBuilder(ensemble.adminUri(id, command))
+        .header("Authorization", "digest root:secret");
+  }
+
+  private static void assertRestored(CompletableFuture<HttpResponse<String>> response) {
+    assertTrue(response.join().body().contains("last_zxid"), response.join().body());
+  }
+
+  private static void assertEverywhere(TestEnsemble ensemble, int servers, String... znodes)
+      throws Exception {
+    ensemble.awaitLeader();
+    for (long id = 1; id <= servers; id++) {
+      assertEquals(List.of(znodes), ensemble.znodes(id));
+    }
+    assertNull(ensemble.failure.get());
+  }
+}
