@@ -10,8 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftMetaProperties;
+import io.castellan.server.firststart.FirstStart;
+import io.castellan.server.kafka.kraft.KraftNode;
+import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.startup.ConfigCheckCommand;
 import io.castellan.server.startup.ServerCommandLineOptions;
+import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,6 +90,75 @@ class FirstStartTest {
             String.valueOf(meta(cluster, 1).directoryId()), voter.replicaDirectoryId().toString());
       }
       assertEquals(meta(cluster, 1).clusterId(), meta(cluster, 2).clusterId());
+    }
+  }
+
+  /** Node 1 is its own only bootstrap server, so only the others' calls tell it of the cluster. */
+  @Test
+  @Tag("slow")
+  @RealTimers
+  void wipedFirstVoterCreatesNoSecondCluster() throws Exception {
+    String bootstrap = "controller.quorum.bootstrap.servers";
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1, 2, 3);
+        LoggerCapture log =
+            new LoggerCapture(Class.forName("io.castellan.server.kafka.raft.core.FoundingGuard"))) {
+      Map<String, String> first = cluster.define(1, "controller", RAFT);
+      for (var config :
+          List.of(
+              first,
+              cluster.define(2, "controller", RAFT),
+              cluster.define(3, "controller", RAFT))) {
+        config.remove("controller.quorum.voters");
+        config.put(bootstrap, "127.0.0.1:" + cluster.controllerPort(1));
+        config.put("controller.quorum.auto.join.enable", "true");
+      }
+      cluster.start(1, 2, 3);
+      String clusterId = requireNonNull(meta(cluster, 1).clusterId());
+      awaitThreeVoters(cluster);
+
+      wipeFirst(cluster);
+      cluster.format(1, "-t", clusterId, "--standalone");
+      cluster.start(1);
+      awaitThreeVoters(cluster);
+
+      wipeFirst(cluster);
+      int earlier = log.lines().size();
+      Closer waiting = new Closer();
+      try (waiting) {
+        KraftConfig formatted = new FirstStart(KraftConfig.of(first)).prepare();
+        waiting.add(KraftNode.start(requireNonNull(formatted.raft()), (lane, cause) -> {}));
+        Await.strictly("the refusal", () -> log.lines().size() > earlier);
+      }
+
+      Files.move(cluster.logDir(1), directory.resolve("refused"));
+      first.put(
+          bootstrap,
+          "127.0.0.1:" + cluster.controllerPort(2) + ",127.0.0.1:" + cluster.controllerPort(3));
+      cluster.start(1);
+      awaitThreeVoters(cluster);
+    }
+  }
+
+  private void wipeFirst(KraftTestCluster cluster) throws IOException {
+    cluster.stop(1);
+    Files.move(cluster.logDir(1), directory.resolve("lost-" + meta(cluster, 1).directoryId()));
+  }
+
+  /** Waits for three voters that have the whole log, one of them in node 1's present directory. */
+  private static void awaitThreeVoters(KraftTestCluster cluster) throws Exception {
+    String id = String.valueOf(meta(cluster, 1).directoryId());
+    try (Admin admin =
+        Admin.create(Map.of("bootstrap.controllers", "127.0.0.1:" + cluster.controllerPort(2)))) {
+      Await.until(
+          "three voters",
+          () -> {
+            var voters = admin.describeMetadataQuorum().quorumInfo().get().voters();
+            return voters.size() == 3
+                && voters.stream().map(QuorumInfo.ReplicaState::logEndOffset).distinct().count()
+                    == 1
+                && voters.stream()
+                    .anyMatch(voter -> voter.replicaDirectoryId().toString().equals(id));
+          });
     }
   }
 

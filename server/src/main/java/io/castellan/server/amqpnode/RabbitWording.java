@@ -43,6 +43,9 @@ public final class RabbitWording {
           "Node %s may be unable to reach this one. It connected to %s:%s and was told to use %s, and has not connected to it. Check that it can reach that address";
       case ZOOKEEPER_UNREACHABLE ->
           "Cannot reach the cluster's metadata, so leaders cannot change. Check that a majority of the nodes runs";
+      case CLUSTER_EXISTS ->
+          "This node is empty, but nodes of an existing cluster are calling it. "
+              + RESTORE_OR_REJOIN;
       case BROKER_ID_IN_USE ->
           "Cannot register broker ID %s: %s is held by ZooKeeper session 0x%s. Another node runs on a copy of this one's data directory. Stop one of them";
       case OTHER_CLUSTER ->

@@ -46,6 +46,8 @@ public enum Fault {
       "Cannot reconnect to ZooKeeper, so topics and leaders cannot change. Check that a majority of its servers runs. If they do, read their logs: a server that has lost its data refuses this broker until that is restored"),
 
   // A broker's identity and directories
+  CLUSTER_EXISTS(
+      "This controller's metadata log is empty, but nodes of an existing cluster are calling it, so it does not create a new cluster. Stop it, and mount or restore its disk. If the disk is lost, list the other controllers in controller.quorum.bootstrap.servers, and start it on empty directories. To create a new cluster, stop the calling nodes and restart it"),
   BROKER_ID_IN_USE(
       "Cannot register broker ID %s: %s is held by ZooKeeper session 0x%s. Stop the other broker with this ID, or set a different broker.id"),
   OTHER_CLUSTER(

@@ -126,7 +126,11 @@ public final class KafkaRaftClient implements RaftClient {
 
   @Override
   public void serve(KafkaApiHandlerRegistry registry) {
-    new RaftHandlers(config.quorum(), registry, this::handle).register();
+    new RaftHandlers(config.quorum(), registry, this::handle, this::onForeign).register();
+  }
+
+  private void onForeign(RaftRequest request) {
+    lane.executeOnLaneThread(() -> node.onForeignRequest(request));
   }
 
   private void handle(RaftRequest request, Consumer<RaftResponse> responder) {

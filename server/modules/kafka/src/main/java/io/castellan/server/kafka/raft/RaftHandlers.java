@@ -50,15 +50,18 @@ final class RaftHandlers {
   private final int nodeId;
   private final KafkaApiHandlerRegistry registry;
   private final BiConsumer<RaftRequest, Consumer<RaftResponse>> node;
+  private final Consumer<RaftRequest> onForeign;
 
   RaftHandlers(
       QuorumConfig config,
       KafkaApiHandlerRegistry registry,
-      BiConsumer<RaftRequest, Consumer<RaftResponse>> node) {
+      BiConsumer<RaftRequest, Consumer<RaftResponse>> node,
+      Consumer<RaftRequest> onForeign) {
     this.clusterId = config.clusterId();
     this.nodeId = config.self().id();
     this.registry = registry;
     this.node = node;
+    this.onForeign = onForeign;
   }
 
   void register() {
@@ -143,6 +146,9 @@ final class RaftHandlers {
           String theirs = clusterIdOf.apply(request);
           RaftRequest decoded = decode.apply(request);
           if (theirs != null && !theirs.equals(clusterId)) {
+            if (decoded != null) {
+              onForeign.accept(decoded);
+            }
             LOG.warn(
                 "Rejected a request from a node of another cluster clusterId={} request=\"{}\"",
                 theirs,

@@ -44,6 +44,11 @@ public record QuorumConfig(
     return Math.min(500, fetchTimeoutMs / 4);
   }
 
+  /** Returns how often a leader announces itself to a voter that does not fetch. */
+  int announceMs() {
+    return Math.min(1000, fetchTimeoutMs / 2) + 1;
+  }
+
   /** Returns this node as a dynamic voter. */
   Voter asVoter() {
     return new Voter(self, endpoints, 0, QuorumMembership.MAX_KRAFT_VERSION);

@@ -233,7 +233,7 @@ final class RaftLeader {
       return RaftNode.NEVER;
     }
     if (announceMs <= node.nowMs) {
-      announceMs = node.nowMs + node.config.fetchTimeoutMs() / 2 + 1;
+      announceMs = node.nowMs + node.config.announceMs();
       for (Voter voter : replicas.silentVoters(node.config.fetchTimeoutMs() / 2)) {
         node.send(
             voter,

@@ -40,6 +40,7 @@ public final class RaftNode {
   final RejoinGuard rejoin;
   private final RaftNetwork network;
   private final RaftFetcher fetcher;
+  private final FoundingGuard founding;
   private final VoterSet staticVoters;
 
   /** The time of the event that is being handled. */
@@ -98,6 +99,7 @@ public final class RaftNode {
     this.committedOffset = log.snapshot().offset();
     this.elector = new RaftElector(this, random);
     this.fetcher = new RaftFetcher(this);
+    this.founding = new FoundingGuard(this);
     this.rejoin = new RejoinGuard(this, loss);
   }
 
@@ -105,6 +107,7 @@ public final class RaftNode {
   public void start(long now) {
     nowMs = now;
     elector.start();
+    founding.start();
   }
 
   /** Returns the epoch and its leader, who is unknown once this node has resigned. */
@@ -204,9 +207,15 @@ public final class RaftNode {
         : leader.voterChanges.upgrade(kraftVersion, validateOnly);
   }
 
+  /** Notes a request that was rejected for its cluster id. */
+  public void onForeignRequest(RaftRequest request) {
+    founding.onRequest(request);
+  }
+
   /** Handles a request. The response may come in a later call. */
   public void handle(RaftRequest request, Consumer<RaftResponse> responder, long now) {
     nowMs = now;
+    founding.onRequest(request);
     ErrorCode error = checkEpoch(request);
     if (error != ErrorCode.NONE) {
       responder.accept(error(error));
@@ -276,7 +285,7 @@ public final class RaftNode {
     if (now < resumeMs) {
       return resumeMs;
     }
-    long nextMs = rejoin.poll();
+    long nextMs = Math.min(founding.poll(), rejoin.poll());
     if (leader == null) {
       elector.poll();
     }
@@ -500,7 +509,10 @@ public final class RaftNode {
         config.isController()
             && isVoterChangePending()
             && votersOf(log.membershipAt(log.membershipOffset() - 1)).contains(config.self());
-    return !stopping && (isVoter() || leaving) && rejoin.mayVoteFor(log.end());
+    return !stopping
+        && !founding.isActive()
+        && (isVoter() || leaving)
+        && rejoin.mayVoteFor(log.end());
   }
 
   List<Voter> otherVoters() {
