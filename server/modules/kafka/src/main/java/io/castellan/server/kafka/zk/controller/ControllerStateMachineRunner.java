@@ -435,11 +435,13 @@ public final class ControllerStateMachineRunner
       // Do not log STALE_CONTROLLER_EPOCH: here it only means that the broker already had this
       // partition state, which was resent after a controller failover.
       if (error != ErrorCode.NONE && error != ErrorCode.STALE_CONTROLLER_EPOCH) {
-        // If the partition has no leader, log at WARN instead of ERROR: a replica with an empty
-        // disk is expected to reject the request until there is a leader to follow.
+        // A storage error is how a replica without its log declines a role. The controller then
+        // elects another, and that broker logs the cause.
         leaderAndIsrErrorLog.log(
             log,
-            update.state().leader() < 0 ? Level.WARN : Level.ERROR,
+            error == ErrorCode.KAFKA_STORAGE_ERROR || update.state().leader() < 0
+                ? Level.WARN
+                : Level.ERROR,
             "A broker failed to become leader or follower (LeaderAndIsr)",
             partition,
             "broker={} leader={} leaderEpoch={} error={}; see that broker's log for the cause",
