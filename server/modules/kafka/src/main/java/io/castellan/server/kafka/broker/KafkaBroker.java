@@ -443,6 +443,7 @@ public final class KafkaBroker implements AutoCloseable {
     network.accept();
     lifecycle().recordStart();
     await(lifecycle().awaitMetadata());
+    logManager.onRolesReceived();
     UsedProducerIds.skip(data.storage.replicaManager().highestProducerIds(), lifecycle());
     Lane lane = runtime.maintenanceLane();
     lane.execute(() -> lane.schedule(DATA_LOSS_FLAG_DELAY_MS, () -> clearDataLossFlag(logManager)));

@@ -53,6 +53,7 @@ public final class LogManager implements AutoCloseable {
   private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
 
   private volatile boolean skipsCleanShutdown;
+  private volatile boolean hasRoles;
 
   /**
    * Creates a log manager.
@@ -90,6 +91,17 @@ public final class LogManager implements AutoCloseable {
       }
     }
     storages.values().forEach(storage -> storage.lanes().storage().start());
+  }
+
+  /**
+   * Notes that a controller has sent this broker's roles. Until then no log counts as unassigned.
+   */
+  public void onRolesReceived() {
+    hasRoles = true;
+  }
+
+  boolean hasRoles() {
+    return hasRoles;
   }
 
   public Clock clock() {

@@ -310,7 +310,7 @@ public final class Partition {
    * assigned the partition to the broker. Returns the number of such checks so far.
    */
   long countUnassignedCheck() {
-    return assigned ? 0 : ++unassignedChecks;
+    return assigned || !logManager.hasRoles() ? 0 : ++unassignedChecks;
   }
 
   /** Notes that a controller has assigned this partition's name, even if it cannot be served. */

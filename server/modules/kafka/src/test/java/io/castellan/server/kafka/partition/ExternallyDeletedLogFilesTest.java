@@ -286,6 +286,11 @@ class ExternallyDeletedLogFilesTest {
     fill();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+      // However long the controller is down, its silence says nothing of the log.
+      for (int check = 0; check < 5; check++) {
+        applyRetentionToAllLogs(broker);
+      }
+      broker.logManager.onRolesReceived();
       applyRetentionToAllLogs(broker);
       assertEquals(List.of(), lines.containing("No controller has assigned this log"));
       applyRetentionToAllLogs(broker);
@@ -305,6 +310,7 @@ class ExternallyDeletedLogFilesTest {
     fill();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+      broker.logManager.onRolesReceived();
       for (int second = 0; second <= 60; second++) {
         applyRetentionToAllLogs(broker, 1000);
       }
@@ -320,6 +326,7 @@ class ExternallyDeletedLogFilesTest {
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
       assertEquals(ErrorCode.INCONSISTENT_TOPIC_ID, leadWithAnotherId(broker, false));
+      broker.logManager.onRolesReceived();
       applyRetentionToAllLogs(broker);
       applyRetentionToAllLogs(broker);
       assertEquals(List.of(), lines.containing("No controller has assigned this log"));
