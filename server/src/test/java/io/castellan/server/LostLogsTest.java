@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.inspect.InspectCommand;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.testing.Await;
 import java.io.IOException;
@@ -110,10 +111,9 @@ class LostLogsTest {
 
       config.put("log.dirs", cluster.logDir(1).toString());
       cluster.start(1);
-      Path marker = cluster.logDir(1).resolve(".castellan_new_disk");
-      assertFalse(lines.containing("ERROR", "orders-0", "delete " + marker).isEmpty());
+      String refusal = lines.containing("ERROR", "orders-0", "fault=ONLY_LOG_LOST").get(0);
       assertFalse(Files.exists(cluster.logDir(1).resolve("orders-0")));
-      Files.delete(marker);
+      acceptLoss(refusal);
       produce(cluster, "b");
       assertEquals(List.of("b"), values(cluster, 1));
     }
@@ -168,17 +168,12 @@ class LostLogsTest {
       produce(cluster, "a");
       cluster.kill(1);
       config.put("metadata.log.dir", backup.toString());
-      Path evidence = cluster.logDir(1).resolve(".castellan_epoch");
-      assertTrue(
-          assertThrows(StartException.class, () -> cluster.start(1))
-              .toString()
-              .endsWith("delete " + evidence));
-      Files.delete(evidence);
+      acceptLoss(assertThrows(StartException.class, () -> cluster.start(1)).toString());
       cluster.start(1);
       create(cluster, 1);
       produce(cluster, "meanwhile");
       cluster.kill(1);
-      Files.delete(evidence);
+      config.put("castellan.accept.loss", "always");
       config.put("metadata.log.dir", current.toString());
       cluster.start(1);
       assertEquals(List.of("a"), values(cluster, 1));
@@ -210,7 +205,7 @@ class LostLogsTest {
       config.put("log.dirs", backup.toString());
       assertThrows(StartException.class, () -> cluster.start(1));
       String refusal = assertThrows(StartException.class, () -> cluster.start(1)).toString();
-      Files.delete(Path.of(refusal.substring(refusal.indexOf(backup.toString()))));
+      acceptLoss(refusal);
       cluster.start(1);
       produce(cluster, "b");
       assertTrue(read(cluster, 2).get(1).leaderEpoch().orElseThrow() > epoch);
@@ -286,10 +281,7 @@ class LostLogsTest {
       produce(cluster, "a");
       cluster.stop(1);
       config.put("metadata.log.dir", directory.resolve("backup").toString());
-      Path evidence = cluster.logDir(1).resolve(".kafka_cleanshutdown");
-      String refusal = assertThrows(StartException.class, () -> cluster.start(1)).toString();
-      assertTrue(refusal.endsWith("delete " + evidence), refusal);
-      Files.delete(evidence);
+
       cluster.start(1);
       produce(cluster, "b");
       assertEquals(List.of("a", "b"), values(cluster, 2));
@@ -330,6 +322,9 @@ class LostLogsTest {
       String refusal = assertThrows(StartException.class, () -> cluster.start(2)).toString();
       assertTrue(refusal.contains("lacks records that were committed"), refusal);
       assertArrayEquals(before, Files.readAllBytes(segment));
+      acceptLoss(refusal);
+      assertFalse(Files.exists(segment));
+      cluster.start(2);
     }
   }
 
@@ -349,6 +344,46 @@ class LostLogsTest {
       cluster.start(2);
       assertEquals(List.of("a"), values(cluster, 1));
       assertEquals(migrated, Files.readString(meta));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"raft", "zookeeper"})
+  void aBrokerWithoutVolumeGoesOnWhileItIsAlone(String quorum) throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1);
+        var lines = new BrokerLoggingCapture()) {
+      cluster.define(1, "controller", config(quorum));
+      cluster.define(3, "broker", config(quorum));
+      Map<String, String> config = cluster.define(2, "broker", config(quorum));
+      config.put("castellan.accept.loss", "alone");
+      cluster.start(1, 2);
+      create(cluster, 2);
+      produce(cluster, "a");
+      cluster.stop(2);
+      config.put("log.dirs", directory.resolve("second").toString());
+      cluster.start(2);
+      produce(cluster, "b");
+      assertEquals(List.of("b"), values(cluster, 1));
+
+      cluster.start(3);
+      cluster.stop(3);
+      cluster.stop(2);
+      config.put("log.dirs", directory.resolve("third").toString());
+      cluster.start(2);
+      Await.strictly(() -> !lines.containing("fault=ONLY_LOG_LOST").isEmpty());
+    }
+  }
+
+  /** Follows the runbook with the directory that a log line names. */
+  private static void acceptLoss(String line) {
+    String path = line.replaceFirst(".*\"castellan accept-loss (.*?)\".*", "$1");
+    for (String command : List.of("accept-loss", "inspect", "accept-loss --execute")) {
+      List<String> output = new ArrayList<>();
+      int exitCode =
+          InspectCommand.run(
+              List.of((command + " " + path).split(" ")), Map.of(), Map.of(), output::add);
+      assertEquals(command.equals("inspect") ? 3 : 0, exitCode, output::toString);
+      assertTrue(output.get(0).startsWith(path + ": "), output::toString);
     }
   }
 

@@ -57,6 +57,16 @@ public final class RabbitWording {
           "the file is empty or damaged (%s). Delete %s; it is written again at the next start";
       case METADATA_MISSING ->
           "The node has messages, but their cluster's metadata is missing. " + RESTORE_OR_REJOIN;
+      case METADATA_OLDER ->
+          "The cluster's metadata is older than this node's messages, as after other nodes were restored from a backup. Put their current data directories back. Otherwise later messages and definitions may be lost. To continue with this metadata, run %3$s";
+      case METADATA_WENT_BACK ->
+          "The cluster's metadata is lost or older than this node's, so the node serves no queues. Put the other nodes' current data directories back. If they are gone, restart this node; it names any further step";
+      case LOGS_OLDER ->
+          "The data directory is older than this node's last run, as after a backup was restored, and no other replica is in sync and running for %s logs, such as %s. Put the current directory back. Otherwise start the other nodes, which may have the later messages, and if none takes over, run rabbitmqctl force_recovery on one of them. To continue without those messages, run %s";
+      case LOG_LOST ->
+          "its log was lost with a disk. Mount or restore the disk, or correct RABBITMQ_MNESIA_DIR, and restart this node. Otherwise start the other nodes, and if none takes over, run rabbitmqctl force_recovery, which loses the messages that they lack. If they are gone too, run %s";
+      case ONLY_LOG_LOST ->
+          "its only log was lost with a disk. Mount or restore the disk, or correct RABBITMQ_MNESIA_DIR, and restart this node. If the disk is gone for good, run %s";
       case OWN_SERVER_ID -> "a node runs on a copy of this one's data directory. Stop the copy";
       case DUPLICATE_SERVER_ID ->
           "Node %s runs on both %s and %s, from copies of one data directory. Stop the copy";

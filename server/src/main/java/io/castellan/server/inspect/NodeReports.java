@@ -2,6 +2,9 @@ package io.castellan.server.inspect;
 
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftProperties;
+import io.castellan.server.kafka.log.dir.LogDirectoryReport;
+import io.castellan.server.kafka.raft.MetadataLogReport;
+import io.castellan.server.kafka.raft.SnapshotFile;
 import io.castellan.server.startup.ServerConfig;
 import io.castellan.server.storage.DirectoryReport;
 import io.castellan.server.zk.store.ZkDirectoryReport;
@@ -55,6 +58,13 @@ final class NodeReports {
   }
 
   private static List<DirectoryReport> kafka(Path directory) {
-    return List.of(new DirectoryReport(directory, "log directory", List.of(), List.of()));
+    if (directory.endsWith(SnapshotFile.DIRECTORY)) {
+      return List.of(MetadataLogReport.of(directory));
+    }
+    Path metadataLog = directory.resolve(SnapshotFile.DIRECTORY);
+    DirectoryReport logs = LogDirectoryReport.of(directory);
+    return Files.exists(metadataLog)
+        ? List.of(logs, MetadataLogReport.of(metadataLog))
+        : List.of(logs);
   }
 }

@@ -2,9 +2,12 @@ package io.castellan.server.accident;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.inspect.InspectCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -15,8 +18,13 @@ record Remedies(Site site) {
   private static final Pattern DELETE =
       Pattern.compile("(?i)\\bdelete (/\\S*\\w(?:(?:,| and) /\\S*\\w)*)");
 
-  /** Follows only "move /a to /b", which destroys nothing. */
+  private static final Pattern ACCEPT = Pattern.compile("\"castellan (accept-loss .*?)\"");
+
+  /** Follows only the remedies that rename a directory, and so destroy nothing. */
   void followMoves(String problem) throws IOException {
+    if (problem.contains("fault=METADATA_LOG_AHEAD")) {
+      acceptLoss(problem);
+    }
     for (Matcher move = MOVE.matcher(problem); move.find(); ) {
       if (Files.notExists(ownFile(move.group(2)))) {
         site.log.step("remedy: " + move.group());
@@ -28,6 +36,7 @@ record Remedies(Site site) {
   /** Also follows the remedies that accept a loss. */
   void followAll(String problem) throws IOException {
     followMoves(problem);
+    acceptLoss(problem);
     for (Matcher delete = DELETE.matcher(problem); delete.find(); ) {
       site.log.step("remedy: " + delete.group());
       for (String name : delete.group(1).split("(,| and) ", -1)) {
@@ -39,6 +48,17 @@ record Remedies(Site site) {
         for (Volume volume : machine.volumes) {
           leaveCluster(problem, volume);
         }
+      }
+    }
+  }
+
+  private void acceptLoss(String problem) {
+    Matcher command = ACCEPT.matcher(problem);
+    if (command.find()) {
+      List<String> arguments = List.of((command.group(1) + " --execute").split(" "));
+      if (Files.exists(ownFile(arguments.get(1)))) {
+        site.log.step("remedy: " + command.group());
+        InspectCommand.run(arguments, Map.of(), Map.of(), site.log::step);
       }
     }
   }

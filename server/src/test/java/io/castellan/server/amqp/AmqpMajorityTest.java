@@ -7,8 +7,8 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.catalog.core.TopicView;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.testing.Await;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -100,12 +100,8 @@ class AmqpMajorityTest {
             topic.minInSync() == 2
                 && replicas
                     == topic.partitions().get(partition).isr().stream()
-                        .map(
-                            id ->
-                                cluster
-                                    .logDir(id)
-                                    .resolve(topic.name() + "-" + partition + "/castellan.intact"))
-                        .filter(Files::exists)
+                        .map(id -> cluster.logDir(id).resolve(topic.name() + "-" + partition))
+                        .filter(ReplicaFlag.INTACT::isSet)
                         .count();
     Await.strictly(
         replicas + " replicas in sync",

@@ -340,6 +340,7 @@ class ArchitectureTest {
             "server.kafka.replication.core",
             "server.kafka.controller.core",
             "server.kafka.raft.core",
+            "server.kafka.membership.core",
             "server.kafka.metadata",
             "server.kafka.group",
             "server.kafka.share.partition",

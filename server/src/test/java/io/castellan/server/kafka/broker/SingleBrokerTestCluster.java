@@ -13,6 +13,7 @@ import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.storage.StateFile;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.testing.FreePorts;
@@ -211,8 +212,7 @@ final class SingleBrokerTestCluster implements AutoCloseable {
       broker.close();
       // ZooKeeper has counted the stop, as it would not after a kill, so the copy must too.
       Files.write(
-          snapshot.resolve(".castellan_starts"),
-          Files.readAllBytes(logDir.resolve(".castellan_starts")));
+          snapshot.resolve(StateFile.NAME), Files.readAllBytes(logDir.resolve(StateFile.NAME)));
     }
     damage.apply(snapshot);
     logDir = snapshot;

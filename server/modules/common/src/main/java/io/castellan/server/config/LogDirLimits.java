@@ -1,5 +1,7 @@
 package io.castellan.server.config;
 
+import static java.util.Objects.requireNonNull;
+
 import java.util.OptionalInt;
 
 /**
@@ -8,8 +10,9 @@ import java.util.OptionalInt;
  * @param maxOpenSegments the limit on segments with open files; empty to derive it from the open
  *     file limit and the heap
  * @param stallTimeoutMs how long a write may block before its directory counts as stalled
+ * @param acceptLoss when missing or older logs are accepted: never, alone or always
  */
-public record LogDirLimits(OptionalInt maxOpenSegments, long stallTimeoutMs) {
+public record LogDirLimits(OptionalInt maxOpenSegments, long stallTimeoutMs, String acceptLoss) {
   private static final String MAX_OPEN_SEGMENTS = "castellan.max.open.segments";
 
   /** Reads the limits from the broker config. */
@@ -18,6 +21,7 @@ public record LogDirLimits(OptionalInt maxOpenSegments, long stallTimeoutMs) {
         settings.isSet(MAX_OPEN_SEGMENTS)
             ? OptionalInt.of(settings.getInt(MAX_OPEN_SEGMENTS))
             : OptionalInt.empty(),
-        settings.getLong("castellan.log.dir.stall.timeout.ms"));
+        settings.getLong("castellan.log.dir.stall.timeout.ms"),
+        requireNonNull(settings.getString("castellan.accept.loss")));
   }
 }

@@ -61,6 +61,24 @@ public enum Fault {
   METADATA_MISSING(
       "meta.properties has cluster.id %s, but ZooKeeper has no Kafka cluster. Check zookeeper.connect and its chroot. If ZooKeeper has lost its data, mount or restore its dataDir: deleting meta.properties lets the broker start, but does not bring the topics back"),
 
+  // Backups and missing disks
+  METADATA_OLDER(
+      "The cluster's metadata is older than this broker's logs, as after a backup of ZooKeeper or the controllers was restored. It lacks the topic, the retention or the ISR of %s partitions, such as %s. Put the current metadata back. To continue with this one, run %s"),
+  METADATA_WENT_BACK(
+      "ZooKeeper has lost this cluster's metadata or has an older copy, so this broker does not register again. Put ZooKeeper's current dataDir back. If that is gone, restart this broker to continue without the later topics and configs; it names any further step"),
+  METADATA_LOG_AHEAD(
+      "most controllers have lost data or were formatted again. Restore their metadata logs. To continue without the topics and configs that they lack, stop this node and run %s"),
+  VOTER_REJOINING(
+      "This controller is new or has lost data, so it does not vote until it has caught up with the other voters, or has heard from them all. Start them. If they are gone for good, stop this node and run %s"),
+  LOGS_OLDER(
+      "A log directory is older than this broker's last run, as after a backup was restored, and no other replica is in sync and running for %s partitions, such as %s. Put the current directory back. Otherwise start the other replicas, which may have the later records, and if none is elected, run an unclean election. To continue without those records, run %s"),
+  LOG_LOST(
+      "its log was lost with a disk. Mount or restore the disk, or correct log.dirs, and restart this broker. Otherwise start the other replicas, and if none is elected, run an unclean election, which loses the records that they lack. If they are gone too, run %s"),
+  ONLY_LOG_LOST(
+      "its only log was lost with a disk. Mount or restore the disk, or correct log.dirs, and restart this broker. If the disk is gone for good, run %s. If this broker has no volume on purpose, set castellan.accept.loss=always"),
+  DISK_AWAITED(
+      "its only log would be in a directory whose disk seems not to be mounted. Mount it and restart this node. If the disk is gone for good, run %s"),
+
   // ZooKeeper's ensemble
   OWN_SERVER_ID("the %s's myid duplicates this server's ID %s; give each server a unique myid"),
   DUPLICATE_SERVER_ID(

@@ -121,6 +121,12 @@ public final class StateFile {
     }
   }
 
+  /** Replaces the fields of a {@link #section}. */
+  public void setSection(String prefix, Map<String, String> values) {
+    section(prefix).keySet().forEach(key -> set(prefix + key, values.get(key)));
+    values.forEach((key, value) -> set(prefix + key, value));
+  }
+
   /** Returns whether {@link #save} has anything to write. */
   public boolean isChanged() {
     return changed;

@@ -114,6 +114,8 @@ public record ServerConfigFromEnvVars(
     }
     if (runsBroker) {
       broker.addReplicationDefaults(runsZooKeeper ? zooKeeper.size() : 0);
+      // Compose files and charts often give the only broker no volume.
+      broker.config().setDefault("castellan.accept.loss", "alone");
     }
     for (String name : variables.unread("CASTELLAN_CONSOLE_")) {
       (runsBroker ? broker.config() : zooKeeper.config())

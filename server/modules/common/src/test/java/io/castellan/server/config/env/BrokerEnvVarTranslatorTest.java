@@ -263,6 +263,12 @@ class BrokerEnvVarTranslatorTest {
   }
 
   @Test
+  void aLoneBrokerAcceptsALossByDefault() {
+    assertHas("castellan.accept.loss=alone", container.broker("KAFKA_BROKER_ID=1"));
+    assertHas("castellan.accept.loss=never", container.broker("KAFKA_CASTELLAN_ACCEPT_LOSS=never"));
+  }
+
+  @Test
   void derivesNodeIdFromKubernetesPodName() {
     assertHas("broker.id=2", container.broker("KAFKA_BROKER_ID=my-kafka-2"));
     assertHas(

@@ -17,6 +17,7 @@ import io.castellan.server.kafka.logcluster.BrokerLogCluster;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.RetentionDigest;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metrics.BrokerState;
 import io.castellan.server.kafka.network.Authorizer;
@@ -335,7 +336,7 @@ public final class KafkaBroker implements AutoCloseable {
             replication,
             runtime);
     reportDiskFailures(directories, onAllLogDirsFailed);
-    if (directories.online().stream().anyMatch(directory -> !directory.lostLogs().isEmpty())) {
+    if (directories.hasLostLogs()) {
       storage
           .replicaManager()
           .onAssigned(await(lifecycle().store().topics().assignedTo(brokerId())));
@@ -444,6 +445,7 @@ public final class KafkaBroker implements AutoCloseable {
     lifecycle().recordStart();
     await(lifecycle().awaitMetadata());
     logManager.onRolesReceived();
+    RetentionDigest.follow(lifecycle().metadataCache(), logManager);
     UsedProducerIds.skip(data.storage.replicaManager().highestProducerIds(), lifecycle());
     Lane lane = runtime.maintenanceLane();
     lane.execute(() -> lane.schedule(DATA_LOSS_FLAG_DELAY_MS, () -> clearDataLossFlag(logManager)));

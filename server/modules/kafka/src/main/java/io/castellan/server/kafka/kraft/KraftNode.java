@@ -110,7 +110,6 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
             local,
             CommittedOffsetFile.read(settings.metadataDir().resolve(SnapshotFile.DIRECTORY)));
     List<MetadataRecord> bootstrap = bootstrap(settings, local);
-    previousRun.dropStaleEpochs();
 
     Scope state = resources.add(StateBudget.PROCESS.scope());
     Codecs codecs = Codecs.interpreted();
@@ -136,7 +135,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
                 config, raft, local.with(bootstrap, local.offset()), bootstrap, lane, state, stats)
             : null;
     controller = role;
-    loader = new MetadataLoader(settings, raft, role, state);
+    loader = new MetadataLoader(settings, raft, role, state, previousRun::onAheadOfControllers);
     ListenerSecurityFactory security =
         ListenerSecurityFactory.forControllers(
             user ->

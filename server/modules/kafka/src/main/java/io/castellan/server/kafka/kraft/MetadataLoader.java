@@ -37,13 +37,19 @@ final class MetadataLoader implements RaftListener {
   private final MetadataReplay replay;
   private final @Nullable QuorumController controller;
   private final Account security;
+  private final Runnable onAhead;
   private final List<Runnable> imageListeners = new CopyOnWriteArrayList<>();
   private final List<Runnable> leaderListeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
   private volatile MetadataImage image;
 
   MetadataLoader(
-      KraftSettings settings, RaftClient raft, @Nullable QuorumController controller, Scope state) {
+      KraftSettings settings,
+      RaftClient raft,
+      @Nullable QuorumController controller,
+      Scope state,
+      Runnable onAhead) {
+    this.onAhead = onAhead;
     this.nodeId = settings.nodeId();
     this.raft = raft;
     this.replay = new MetadataReplay(settings.clusterId());
@@ -178,6 +184,12 @@ final class MetadataLoader implements RaftListener {
     MetadataVersion version = current.version();
     return () ->
         ImageRecords.of(current).map(record -> version.versioned(record).encode()).iterator();
+  }
+
+  @Override
+  public boolean mayDrop(List<byte[]> values) {
+    onAhead.run();
+    return values.stream().allMatch(MetadataReplay::isRoutine);
   }
 
   @Override

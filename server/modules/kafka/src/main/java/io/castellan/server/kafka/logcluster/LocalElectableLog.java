@@ -67,6 +67,6 @@ record LocalElectableLog(
 
   @Override
   public void acceptLoss() {
-    directories.online().forEach(directory -> directory.lostLogs().accept(partition));
+    directories.online().forEach(directory -> directory.state().giveUp(partition));
   }
 }

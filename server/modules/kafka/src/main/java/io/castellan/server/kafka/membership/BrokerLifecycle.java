@@ -84,7 +84,7 @@ public interface BrokerLifecycle extends AutoCloseable {
    * Compares the log directories with what the store knows of this broker's last run, before the
    * logs are loaded. Blocks.
    *
-   * @throws BrokerClusterJoinException if one side is a backup; see {@link BackupCheck}
+   * @throws BrokerClusterJoinException if going on would lose records; see {@link StartGuard}
    */
   void checkDirectories() throws Exception;
 
@@ -92,7 +92,7 @@ public interface BrokerLifecycle extends AutoCloseable {
   void recordStart() throws Exception;
 
   /** Like {@link #recordStart}, in a clean shutdown, after the logs are closed. */
-  default void recordStop() throws Exception {}
+  void recordStop() throws Exception;
 
   /**
    * Loads the ACLs for the authorizer.

@@ -4,10 +4,11 @@ import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FileDeletionQueue;
 import io.castellan.server.kafka.log.LastRecordBatchChecksum;
+import io.castellan.server.kafka.log.dir.DirectoryState;
 import io.castellan.server.kafka.log.dir.LogDirectory;
-import io.castellan.server.kafka.log.dir.LostLogsFile;
 import io.castellan.server.kafka.log.dir.MetaProperties;
-import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
+import io.castellan.server.storage.DirectoryReport;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -68,6 +69,7 @@ public final class LogDirectories implements AutoCloseable {
   private volatile Consumer<TopicPartition> onMoved = partition -> {};
   private volatile Set<Path> cordoned = Set.of();
   private volatile boolean possibleDataLoss;
+  private volatile boolean acceptsLoss;
   private volatile @Nullable StorageException lastFailure;
 
   private LogDirectories(Map<Path, LogDirectory> opened) {
@@ -134,7 +136,7 @@ public final class LogDirectories implements AutoCloseable {
         directory.path(),
         missing.size(),
         missing.entrySet().stream().limit(10).toList());
-    directory.lostLogs().add(missing);
+    directory.state().addLost(missing);
     directory.markPossibleDataLoss();
   }
 
@@ -143,24 +145,20 @@ public final class LogDirectories implements AutoCloseable {
    * deleted.
    */
   private void checkNoCopy(LogDirectory directory) {
-    String id = idOf(directory);
+    String id = directory.state().id();
     for (LogDirectory other : online()) {
-      if (other != directory && !id.isEmpty() && id.equals(idOf(other))) {
-        throw StorageException.invalidState(
-            directory.path(),
-            "this directory and "
-                + other.path()
-                + " are copies of each other. Mount the right disk, or remove one from log.dirs. If the copy is intended, delete "
-                + directory.startsFile()
-                + "; of two equal logs only one is then kept");
+      if (other != directory && id != null && id.equals(other.state().id())) {
+        if (directory.partitions().stream()
+            .anyMatch(partition -> locations.get(partition) == other)) {
+          throw StorageException.invalidState(
+              directory.path(),
+              "this directory and "
+                  + other.path()
+                  + " are copies of each other. Mount the right disk, or remove one from log.dirs. If the copy is intended, keep each partition's directory in only one of them");
+        }
+        directory.state().setId(null);
       }
     }
-  }
-
-  private static String idOf(LogDirectory directory) {
-    return Objects.requireNonNullElse(new CheckpointFile(directory.startsFile()).read(), "")
-        .split(" ", 2)[0]
-        .trim();
   }
 
   private void registerLog(TopicPartition partition, LogDirectory directory) {
@@ -297,7 +295,7 @@ public final class LogDirectories implements AutoCloseable {
       MetaProperties meta = directory.meta();
       if (isNew(directory)) {
         // Once the directory is in use, the next startup can no longer tell that it was empty.
-        recordLost(directory, assigned, LostLogsFile.REPLACED);
+        recordLost(directory, assigned, DirectoryState.REPLACED);
       }
       possibleDataLoss |= directory.mayHaveLostRecords();
       if (meta == null && !isNew(directory)) {
@@ -319,16 +317,17 @@ public final class LogDirectories implements AutoCloseable {
     Map<TopicPartition, Long> absent = new TreeMap<>();
     assigned.stream()
         .filter(partition -> !locations.containsKey(partition))
+        .filter(partition -> online().stream().noneMatch(any -> any.state().isGivenUp(partition)))
         .forEach(partition -> absent.put(partition, detail));
     if (!absent.isEmpty()) {
       log.warn(
-          "This broker lacks the logs of some of its replicas, and {}. Check that all disks are mounted. The replicas follow other brokers, but do not lead count={} examples={}",
-          detail == LostLogsFile.REPLACED
+          "This broker lacks the logs of some of its replicas, and {}. Check that all disks are mounted. The replicas copy their logs from other brokers where they can count={} examples={}",
+          detail == DirectoryState.REPLACED
               ? directory.path() + " is empty"
               : "one of its directories is gone",
           absent.size(),
           absent.keySet().stream().limit(10).toList());
-      directory.lostLogs().add(absent);
+      directory.state().addLost(absent);
       suspect(directory);
     }
   }
@@ -344,7 +343,9 @@ public final class LogDirectories implements AutoCloseable {
 
   /** Like {@link #suspect}, for a backup, which also lacks records that were fsynced. */
   public void markOutdated(LogDirectory directory) {
-    directory.directories(name -> true).forEach(IntactLogMarker::delete);
+    directory
+        .partitions()
+        .forEach(name -> ReplicaFlag.INTACT.set(directory.directoryOf(name), false));
     suspect(directory);
   }
 
@@ -513,11 +514,28 @@ public final class LogDirectories implements AutoCloseable {
     recordLost(
         online().get(0),
         partitions.stream().filter(partition -> !isLost(partition)).toList(),
-        LostLogsFile.REMOVED);
+        DirectoryState.REMOVED);
+  }
+
+  public boolean hasLostLogs() {
+    return online().stream().anyMatch(directory -> !directory.state().lostLogs().isEmpty());
+  }
+
+  /** Makes the broker go on with the logs that it finds, as Apache Kafka does. */
+  public void setAcceptsLoss(boolean accepts) {
+    acceptsLoss = accepts;
+  }
+
+  public boolean acceptsLoss() {
+    return acceptsLoss;
+  }
+
+  public String acceptCommand() {
+    return DirectoryReport.acceptCommand(online().stream().map(LogDirectory::path).toList());
   }
 
   boolean isLost(TopicPartition partition) {
-    return online().stream().anyMatch(directory -> directory.lostLogs().get(partition) != null);
+    return online().stream().anyMatch(directory -> directory.state().lost(partition) != null);
   }
 
   /** Returns true if a directory that was online at startup has failed. */

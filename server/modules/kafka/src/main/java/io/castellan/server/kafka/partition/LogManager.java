@@ -476,7 +476,7 @@ public final class LogManager implements AutoCloseable {
     }
     try {
       directory.restoreMeta(clock.wallClockMs());
-      directory.lostLogs().sync();
+      directory.state().sync();
       directory.checkpoints().writeRecoveryPointsAndStartOffsets(offsets);
       directory.checkpoints().writeHighWatermarks(offsets);
       directory.checkpoints().writeCleanerOffsets(offsets);

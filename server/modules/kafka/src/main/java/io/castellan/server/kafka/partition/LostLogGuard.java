@@ -1,22 +1,21 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.ReplicaDataLossMarkerFile;
 import io.castellan.server.kafka.log.dir.LogDirectory;
-import io.castellan.server.kafka.log.dir.LostLogsFile;
 import io.castellan.server.kafka.metadata.AssignedReplica;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.logs.LogCluster;
+import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * mounted. Thread-safe.
  *
  * <p>If a log directory was offline at startup, no log is created, as in Apache Kafka. Otherwise
- * the rule applies to the partitions in a {@link LostLogsFile}, which may only follow. The isNew
+ * the rule applies to the lost logs of a {@link DirectoryState}, which may only follow. The isNew
  * flag of LeaderAndIsr alone cannot tell new partitions from lost ones, because it may be unset
  * after a controller failover.
  */
@@ -55,7 +54,7 @@ final class LostLogGuard {
       long highWatermark =
           Math.max(
               lastHighWatermark(opened.topicPartition()),
-              entry.directory().hadHostCrash() ? 0 : opened.checkpointedHighWatermark());
+              mayLackUnflushed(entry) ? 0 : opened.checkpointedHighWatermark());
       if (isEmpty(opened) && highWatermark > opened.logEndOffset()) {
         emptied
             .computeIfAbsent(entry.directory(), key -> new HashMap<>())
@@ -64,7 +63,17 @@ final class LostLogGuard {
         release(opened.topicPartition());
       }
     }
-    emptied.forEach((directory, logs) -> directory.lostLogs().add(logs));
+    emptied.forEach((directory, logs) -> directory.state().addLost(logs));
+  }
+
+  /**
+   * A volume that is detached, or restored from a snapshot, loses its unflushed pages as in a power
+   * cut. That leaves an empty segment, whereas a deletion leaves none.
+   */
+  private static boolean mayLackUnflushed(PartitionLogStartupLoader.LoadedLog entry) {
+    return entry.directory().hadHostCrash()
+        || (!entry.directory().hadCleanShutdown()
+            && Files.exists(entry.partitionLog().view().segments()[0].path()));
   }
 
   /** Notes the single replicas before any gets its role, since a new one may come first. */
@@ -80,10 +89,10 @@ final class LostLogGuard {
   /**
    * Keeps a directory's file current for as long as it lists anything.
    *
-   * @param onAccepted runs when the operator has deleted the file
+   * @param onAccepted runs when the operator has accepted the loss
    */
   void watch(LogDirectory directory, Lane lane, Runnable onAccepted) {
-    if (directory.lostLogs().isEmpty()) {
+    if (directory.state().isSettled()) {
       return;
     }
     lane.execute(
@@ -91,14 +100,15 @@ final class LostLogGuard {
             lane.schedule(
                 SYNC_INTERVAL_MS,
                 () -> {
-                  // A disk that is mounted over the directory hides the file too.
+                  // A disk that is mounted over the directory has a state of its own.
                   if (directories.isOffline(directory) || !directory.isInPlace()) {
                     return;
                   }
-                  if (directory.lostLogs().sync()) {
+                  directory.state().sync();
+                  if (directory.state().takeGivenUp()) {
                     log.warn(
-                        "The loss of logs was accepted, so their partitions start empty file={}",
-                        directory.lostLogs().path());
+                        "The loss of logs was accepted, so their partitions start empty directory={}",
+                        directory.path());
                     onAccepted.run();
                   }
                   watch(directory, lane, onAccepted);
@@ -118,22 +128,12 @@ final class LostLogGuard {
       return "its log may be in a log directory that was offline at startup: "
           + directories.offlineAtStartup();
     }
-    if (state.followsAnother(brokerId) || resumeOffset(state) > 0) {
+    if (state.followsAnother(brokerId) || resumeOffset(state) > 0 || directories.acceptsLoss()) {
       return "";
     }
-    String files =
-        directories.online().stream()
-            .map(LogDirectory::lostLogs)
-            .filter(
-                file ->
-                    isMissing ? file.get(partition) != null : file.partitions().contains(partition))
-            .map(file -> file.path().toString())
-            .collect(Collectors.joining(" and "));
-    if (state.isNew() || files.isEmpty()) {
+    if (state.isNew() || !directories.isLost(partition)) {
       return isMissing && isOnlyCopy && awaitsDisk(target)
-          ? "its only log would be in a directory whose disk seems not to be mounted. Mount it and restart this broker. If the disk is gone for good, delete "
-              + target.lostLogs().path()
-              + " to continue without the records of the partitions that it lists"
+          ? Fault.DISK_AWAITED.text(directories.acceptCommand())
           : "";
     }
 
@@ -143,17 +143,7 @@ final class LostLogGuard {
     if (state.isWaitingForOtherIsrMember(brokerId)) {
       return "its log was lost with a disk and will be recreated once another replica is the leader";
     }
-    return "its log was lost with a disk. Mount or restore the disk, or correct "
-        + Audience.pick(
-            "log.dirs, and restart this broker. ", "RABBITMQ_MNESIA_DIR, and restart this node. ")
-        + (isOnlyCopy
-            ? "If the disk is gone for good"
-            : "Otherwise start the other replicas, and if none is elected, run "
-                + Audience.pick("an unclean election", "rabbitmqctl force_recovery")
-                + ", which loses the records that they lack. If they are gone too")
-        + ", delete "
-        + files
-        + " to continue without the records of the partitions that it lists";
+    return (isOnlyCopy ? Fault.ONLY_LOG_LOST : Fault.LOG_LOST).text(directories.acceptCommand());
   }
 
   /**
@@ -176,8 +166,7 @@ final class LostLogGuard {
   private long lastHighWatermark(TopicPartition partition) {
     long offset = 0;
     for (LogDirectory directory : directories.online()) {
-      offset =
-          Math.max(offset, Objects.requireNonNullElse(directory.lostLogs().get(partition), 0L));
+      offset = Math.max(offset, Objects.requireNonNullElse(directory.state().lost(partition), 0L));
     }
     return offset;
   }
@@ -221,12 +210,12 @@ final class LostLogGuard {
   }
 
   private boolean awaitsDisk(LogDirectory directory) {
-    return onlyCopies.stream().anyMatch(directory.lostLogs()::isReplaced);
+    return onlyCopies.stream().anyMatch(directory.state()::isReplaced);
   }
 
   /** Forgets a replica that has a log again, or has been deleted. */
   void release(TopicPartition partition) {
     onlyCopies.remove(partition);
-    directories.online().forEach(directory -> directory.lostLogs().remove(partition));
+    directories.online().forEach(directory -> directory.state().removeLost(partition));
   }
 }

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.lane.Lane;
@@ -369,7 +370,7 @@ public final class Partition {
       return false;
     }
     boolean isLost =
-        partitionLog.logEndOffset() == 0 && !TieredLogMarker.exists(partitionLog.directory());
+        partitionLog.logEndOffset() == 0 && !ReplicaFlag.TIERED.isSet(partitionLog.directory());
     var prepared = tier.prepareToLead(state.leaderEpoch(), role.isFollower(), isLost);
     if (prepared == null) {
       return false;
@@ -600,7 +601,7 @@ public final class Partition {
       return;
     }
     if (config.tiering().enabled() && !tiering.enabled()) {
-      TieredLogMarker.set(partitionLog.directory(), false);
+      ReplicaFlag.TIERED.set(partitionLog.directory(), false);
     }
     if (tiering.enabled() || config.tiering().enabled()) {
       // The log's view changes, which writes the buffered appends.
@@ -631,7 +632,7 @@ public final class Partition {
    */
   private void markIfTiered() {
     if (config.tiering().enabled() && role.leader() >= 0) {
-      TieredLogMarker.set(partitionLog.directory(), true);
+      ReplicaFlag.TIERED.set(partitionLog.directory(), true);
     }
   }
 

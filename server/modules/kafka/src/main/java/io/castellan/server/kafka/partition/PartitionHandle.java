@@ -10,6 +10,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.CompressionPolicy;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
@@ -361,7 +362,7 @@ public final class PartitionHandle implements FetchablePartition {
 
   /** Applies a new topic config. */
   void updateConfig(TopicConfig config) {
-    partition.executor().execute(() -> partition.onConfig(config));
+    partition.executor().executeOnLaneThread(() -> partition.onConfig(config));
   }
 
   /** See {@link ElectableLog#markIfInSync}. */
@@ -384,7 +385,7 @@ public final class PartitionHandle implements FetchablePartition {
               view.leaderEpochForOffset(Math.max(view.logStartOffset(), end - 1)),
               end,
               view.highWatermark(),
-              IntactLogMarker.exists(partition.log().directory()));
+              ReplicaFlag.INTACT.isSet(partition.log().directory()));
         },
         partition.executor()::executeOnLaneThread);
   }

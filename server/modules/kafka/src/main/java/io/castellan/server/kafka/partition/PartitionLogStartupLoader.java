@@ -7,6 +7,7 @@ import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.log.producer.ProducerBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -215,8 +216,7 @@ final class PartitionLogStartupLoader {
                 owner,
                 directory.openLog(
                     partition,
-                    TieredLogMarker.configFor(
-                        directory.directoryOf(partition), config.apply(partition.topic())),
+                    configFor(directory.directoryOf(partition), config.apply(partition.topic())),
                     owner.deletions(),
                     owner.lane()::assertOwner,
                     PartitionLogStartupLoader::onSegment,
@@ -245,6 +245,12 @@ final class PartitionLogStartupLoader {
         partition,
         segment.getFileName(),
         remaining);
+  }
+
+  private static TopicConfig configFor(Path directory, TopicConfig stored) {
+    return !stored.tiering().enabled() && ReplicaFlag.TIERED.isSet(directory)
+        ? stored.keepingBothTiers()
+        : stored;
   }
 
   private void onFailure(LogDirectory directory, TopicPartition partition, StorageException e) {

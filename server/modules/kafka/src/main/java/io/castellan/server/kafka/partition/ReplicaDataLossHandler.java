@@ -7,6 +7,7 @@ import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.log.ReplicaDataLossMarkerFile;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   private boolean reporting;
   private boolean caughtUp;
 
-  /** The directory that is known to have the {@link IntactLogMarker}. */
+  /** The directory that is known to have {@link ReplicaFlag#INTACT}. */
   private volatile @Nullable Path markedIntact;
 
   /**
@@ -63,7 +64,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   void restore() {
     firstLostOffset = ReplicaDataLossMarkerFile.read(partition.log().directory()).orElse(NONE_LOST);
     if (isPending()) {
-      IntactLogMarker.delete(partition.log().directory());
+      ReplicaFlag.INTACT.set(partition.log().directory(), false);
     }
   }
 
@@ -85,7 +86,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
     }
     markedIntact = null;
     caughtUp = false;
-    IntactLogMarker.delete(partition.log().directory());
+    ReplicaFlag.INTACT.set(partition.log().directory(), false);
     if (fromOffset < firstLostOffset) {
       firstLostOffset = fromOffset;
       ReplicaDataLossMarkerFile.write(partition.log().directory(), fromOffset);
@@ -111,7 +112,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
                 Path path = partition.log().directory();
                 if (!isPending()
                     && (caughtUp || partition.role().isLeader())
-                    && IntactLogMarker.create(path)) {
+                    && ReplicaFlag.INTACT.set(path, true)) {
                   markedIntact = path;
                 }
               });

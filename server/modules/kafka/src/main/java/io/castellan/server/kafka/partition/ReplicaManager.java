@@ -7,6 +7,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.PartitionLogRecovery;
 import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.metadata.AssignedReplica;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -232,7 +233,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
               opened.logEndOffset(),
               opened.checkpointedHighWatermark());
       if (!directory.hadHostCrash()) {
-        IntactLogMarker.delete(opened.directory());
+        ReplicaFlag.INTACT.set(opened.directory(), false);
       }
       if (!directory.mayHaveLostRecords()) {
         partition.dataLossHandler().onRecordsLost(opened.logEndOffset());
@@ -564,7 +565,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
           });
     }
     directories.online().stream()
-        .flatMap(directory -> directory.lostLogs().partitions().stream())
+        .flatMap(directory -> directory.state().lostLogs().stream())
         .filter(lost -> assignedId.apply(lost) == null)
         .forEach(lostLogGuard::release);
   }

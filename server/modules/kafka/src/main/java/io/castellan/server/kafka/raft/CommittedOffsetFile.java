@@ -29,6 +29,10 @@ public final class CommittedOffsetFile {
   CommittedOffsetFile(Path directory, long endOffset) {
     path = directory.resolve(NAME);
     stored = read(directory);
+    lowerTo(endOffset);
+  }
+
+  void lowerTo(long endOffset) {
     if (stored > endOffset) {
       write(endOffset);
     }

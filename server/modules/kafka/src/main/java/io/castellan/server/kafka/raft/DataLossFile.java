@@ -26,10 +26,6 @@ final class DataLossFile {
     this.file = new CheckpointFile(directory.resolve(NAME));
   }
 
-  Path path() {
-    return file.path();
-  }
-
   /**
    * Returns what was lost, and records it.
    *

@@ -153,6 +153,7 @@ public final class KafkaRaftClient implements RaftClient {
     lane.executeOnLaneThread(
         () -> {
           listener = newListener;
+          node.dropCommittedIf(newListener::mayDrop);
           delivery = new CommitNotifier(config, node, log, newListener, snapshotter);
           running = !closed.isDone();
           run(() -> node.start(nowMs()));

@@ -13,7 +13,6 @@ import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.PartitionLogRecovery;
-import io.castellan.server.kafka.log.dir.PartitionDirectoryName;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.raft.core.DataLoss;
@@ -24,15 +23,17 @@ import io.castellan.server.kafka.raft.core.QuorumMembership;
 import io.castellan.server.kafka.raft.core.RaftStorage;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.storage.AppendOnlyFile;
+import io.castellan.server.storage.DirectoryReport;
 import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StateFile;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,7 @@ final class MetadataLog implements RaftStorage {
   private final SnapshotStore snapshots;
   private final QuorumStateFile quorumState;
   private final DataLossFile lossFile;
+  private final StateFile stateFile;
   private final CommittedOffsetFile committed;
   private final ElectionState storedElection;
   private final DataLoss loss;
@@ -73,6 +75,7 @@ final class MetadataLog implements RaftStorage {
     storedElection = Objects.requireNonNullElse(stored, ElectionState.of(0));
 
     DurableFileOps.createDirectory(directory);
+    stateFile = StateFile.read(directory);
     lossFile = new DataLossFile(directory);
     // The loss is recorded before the repairs below, which destroy the evidence of it.
     loss = lossFile.detect(config, found, stored != null);
@@ -162,6 +165,9 @@ final class MetadataLog implements RaftStorage {
   }
 
   void onCommitted(long offset) {
+    if (offset > Math.max(committedOffset, state.snapshot().offset())) {
+      setConflict(false); // A leader has confirmed this log.
+    }
     committedOffset = offset;
     // The file never runs ahead of the fsyncs, so a log that ends before it has been damaged.
     if (!dirty || !config.quorum().isController()) {
@@ -205,6 +211,7 @@ final class MetadataLog implements RaftStorage {
 
   @Override
   public void truncate(long endOffset) {
+    committed.lowerTo(endOffset);
     log.truncateTo(endOffset, clock.wallClockMs());
     deleteSegments();
   }
@@ -334,19 +341,26 @@ final class MetadataLog implements RaftStorage {
     lossFile.delete();
   }
 
-  /** Apache Kafka does not start beside a directory with any other kind of name. */
   @Override
-  public String setAsideStep() {
-    return "move "
-        + directory
-        + " to "
-        + directory.resolveSibling(
-            PartitionDirectoryName.stray(new TopicPartition(TOPIC, 0), UUID.randomUUID()));
+  public String recordConflict() {
+    setConflict(true);
+    return acceptCommand();
+  }
+
+  private void setConflict(boolean exists) {
+    stateFile.set(MetadataLogReport.CONFLICT, exists ? "true" : null);
+    try {
+      stateFile.save();
+    } catch (StorageException e) {
+      if (!e.isFull()) {
+        throw e;
+      }
+    }
   }
 
   @Override
-  public String dataLossFile() {
-    return lossFile.path().toString();
+  public String acceptCommand() {
+    return DirectoryReport.acceptCommand(List.of(directory));
   }
 
   /** Closes the files. After a failure they cannot be trusted, so nothing more is written. */

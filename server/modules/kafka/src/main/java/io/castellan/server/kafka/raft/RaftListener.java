@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.raft;
 
 import io.castellan.server.kafka.raft.core.LeaderAndEpoch;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,14 @@ public interface RaftListener extends RaftReader {
    *     transaction
    */
   @Nullable Iterable<byte[]> snapshot();
+
+  /**
+   * Returns whether nothing is lost with a committed batch that a restored leader lacks. This
+   * process has not delivered it. If something is, the client fails and keeps its log.
+   */
+  default boolean mayDrop(List<byte[]> values) {
+    return false;
+  }
 
   /**
    * Reports that the client has stopped for good, because a file or a method of this listener

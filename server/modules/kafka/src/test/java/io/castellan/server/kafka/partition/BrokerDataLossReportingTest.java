@@ -22,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests when a broker reports possible data loss. Runs only on Linux, which provides a boot id. */
 @EnabledOnOs(OS.LINUX)
@@ -89,6 +91,29 @@ class BrokerDataLossReportingTest {
               "crash point " + crashPoint);
         }
       }
+    }
+  }
+
+  /** A detached volume leaves an empty segment below a checkpoint that was fsynced. */
+  @ParameterizedTest
+  @CsvSource({"false,false,false", "true,false,true", "false,true,true"})
+  void onlyALogThatNoCrashHasEmptiedWaitsForItsDisk(boolean clean, boolean deleted, boolean waits)
+      throws Exception {
+    TopicPartition partition = new TopicPartition("t", 0);
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+      broker.becomeLeader(partition, 1);
+      broker.append(partition, "a");
+    }
+    Path segment = Files.write(root.resolve("t-0/00000000000000000000.log"), new byte[0]);
+    if (deleted) {
+      Files.delete(segment);
+    }
+    if (!clean) {
+      Files.delete(root.resolve(CLEAN_SHUTDOWN_FILE));
+    }
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+      assertEquals(waits, broker.directories.isLost(partition));
+      assertTrue(broker.directories.mayHaveLostRecords());
     }
   }
 

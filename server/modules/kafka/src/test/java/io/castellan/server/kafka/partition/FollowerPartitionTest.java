@@ -16,6 +16,7 @@ import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.ReplicaDataLossMarkerFile;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
@@ -522,13 +523,13 @@ class FollowerPartitionTest {
       replicate(follower, 0, 3, 1);
     }
     Path directory = root.resolve(ORDERS.toString());
-    assertTrue(IntactLogMarker.create(directory));
+    assertTrue(ReplicaFlag.INTACT.set(directory, true));
     new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers)).close();
-    assertTrue(IntactLogMarker.exists(directory));
+    assertTrue(ReplicaFlag.INTACT.isSet(directory));
 
     ReplicaDataLossMarkerFile.write(directory, 1);
     new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers)).close();
-    assertFalse(IntactLogMarker.exists(directory));
+    assertFalse(ReplicaFlag.INTACT.isSet(directory));
   }
 
   private List<Long> keptOffsets() throws Exception {

@@ -13,9 +13,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogConfigFixtures;
+import io.castellan.server.kafka.log.dir.LogDirectoryReport;
 import io.castellan.server.kafka.replication.core.IsrChange;
 import io.castellan.testing.Await;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -225,8 +225,8 @@ class LeaderPartitionTest {
     assertEquals(ErrorCode.NONE, broker.becomeLeader(new TopicPartition("alone", 0), 4));
     assertEquals(ErrorCode.NONE, broker.becomeLeader(new TopicPartition("new", 0), 1, both, both));
     assertEquals(2, stats.lossesPrevented());
-    Files.delete(root.resolve(".castellan_new_disk"));
-    assertTrue(broker.directories.online().get(0).lostLogs().sync());
+    LogDirectoryReport.of(root).losses().get(0).accept().run();
+    assertTrue(broker.directories.online().get(0).state().sync());
     assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 4, both, both));
   }
 

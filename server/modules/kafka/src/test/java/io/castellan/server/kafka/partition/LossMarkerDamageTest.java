@@ -5,10 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.ReplicaDataLossMarkerFile;
 import io.castellan.server.kafka.log.dir.LogDirectory;
-import io.castellan.server.kafka.log.dir.LostLogsFile;
 import io.castellan.server.storage.BitFlips;
+import io.castellan.server.storage.StateFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -38,18 +39,18 @@ class LossMarkerDamageTest {
   @Test
   void lostLogStaysListed() throws Exception {
     try (LogDirectory directory = LogDirectory.open(root)) {
-      directory.lostLogs().add(Map.of(LOST, 42L));
+      directory.state().addLost(Map.of(LOST, 42L));
     }
     assertEquals(42L, listed());
-    BitFlips.forEach(
-        root.resolve(".castellan_new_disk"),
-        Integer.MAX_VALUE,
-        bit -> assertEquals(LostLogsFile.REMOVED, listed(), bit));
+    for (String file : List.of(StateFile.NAME, ".castellan_new_disk")) {
+      BitFlips.forEach(
+          root.resolve(file), Integer.MAX_VALUE, bit -> assertEquals(42L, listed(), bit));
+    }
   }
 
   private @Nullable Long listed() {
     try (LogDirectory directory = LogDirectory.open(root)) {
-      return directory.lostLogs().get(LOST);
+      return directory.state().lost(LOST);
     }
   }
 }

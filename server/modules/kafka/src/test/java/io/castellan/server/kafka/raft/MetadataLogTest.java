@@ -314,7 +314,7 @@ class MetadataLogTest {
     Files.delete(segment(20));
     assertOpens(20, 1, DataLoss.LOG);
     assertOpens(21, 9, DataLoss.LOG);
-    Files.delete(directory.resolve(DataLossFile.NAME));
+    MetadataLogReport.of(directory).losses().get(0).accept().run();
     assertOpens(22, 9, DataLoss.NONE);
   }
 

@@ -23,12 +23,13 @@ import io.castellan.server.kafka.handler.metadata.ApiVersionsHandler;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.kraft.image.KraftFeatures;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
-import io.castellan.server.kafka.log.dir.BrokerEpochFile;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.BrokerResources;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.RunStore;
+import io.castellan.server.kafka.membership.StartGuard;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
@@ -89,6 +90,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
   private @Nullable LogDirectories directories;
+  private @Nullable StartGuard guard;
   private volatile @Nullable BrokerSession session;
   private @Nullable ReplicaManager logs;
   private @Nullable ReplicaPublisher publisher;
@@ -120,6 +122,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   public void onDirectoriesOpened(LogDirectories opened) {
     opened.keepOnly(settings.directoryIds().keySet());
     opened.setCordoned(settings.session().cordonedDirs());
+    node.previousRun().adoptEpochs(opened);
     directories = opened;
     session = new BrokerSession(config, opened, channels.heartbeats(), applied, lane);
   }
@@ -137,14 +140,20 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
 
   @Override
   public void checkDirectories() throws Exception {
-    node.previousRun().check(requireNonNull(directories), node.image(), store.topics());
+    RunStore runs = new KraftRunStore(settings, node::image, session()::epoch);
+    guard = new StartGuard(requireNonNull(directories), runs, store, settings.nodeId());
+    guard.check(config.settings());
+    node.previousRun().check(directories, node.image(), runs.homes().keySet());
   }
 
   @Override
-  public void recordStart() {
-    requireNonNull(directories)
-        .online()
-        .forEach(directory -> BrokerEpochFile.write(directory.path(), session().epoch()));
+  public void recordStart() throws Exception {
+    requireNonNull(guard).recordStart();
+  }
+
+  @Override
+  public void recordStop() throws Exception {
+    requireNonNull(guard).recordStop();
   }
 
   @Override
@@ -161,6 +170,8 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void onLogsLoaded(ReplicaManager loaded) {
     logs = loaded;
+    // The controller chooses the epoch, and its response may be lost.
+    requireNonNull(guard).expect(Long.MAX_VALUE);
     if (node.image().version().hasDirectories()) {
       loaded.epochGuard().enable();
     }
@@ -377,7 +388,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
                     refusal -> {
                       if (refusal == null && session().epoch() != epoch) {
                         // Apache Kafka 3's controller gives an amended registration a new epoch.
-                        recordStart();
+                        requireNonNull(guard).expect(session().epoch());
                       } else if (refusal != null) {
                         log.error(
                             "Failed to update the broker's registration; retrying. {}", refusal);

@@ -6,6 +6,8 @@ import io.castellan.kafka.protocol.metadata.AbortTransactionRecord;
 import io.castellan.kafka.protocol.metadata.BeginTransactionRecord;
 import io.castellan.kafka.protocol.metadata.EndTransactionRecord;
 import io.castellan.kafka.protocol.metadata.MetadataRecord;
+import io.castellan.kafka.protocol.metadata.MetadataRecordType;
+import io.castellan.kafka.protocol.metadata.PartitionChangeRecord;
 import io.castellan.kafka.protocol.metadata.RemoveTopicRecord;
 import io.castellan.kafka.protocol.metadata.VersionedRecord;
 import io.netty.buffer.Unpooled;
@@ -99,6 +101,24 @@ public final class MetadataReplay {
    */
   public boolean wasDeleted(Uuid topicId) {
     return deletedTopics.contains(topicId);
+  }
+
+  /**
+   * Returns whether a record holds nothing of a user's, but only what running nodes work out again.
+   */
+  public static boolean isRoutine(byte[] value) {
+    MetadataRecord record = decode(value);
+    return switch (MetadataRecordType.of(record)) {
+      case NO_OP,
+          REGISTER_BROKER,
+          REGISTER_CONTROLLER,
+          FENCE_BROKER,
+          UNFENCE_BROKER,
+          BROKER_REGISTRATION_CHANGE,
+          PRODUCER_IDS ->
+          true;
+      default -> record instanceof PartitionChangeRecord change && change.replicas() == null;
+    };
   }
 
   private MetadataEditor editor() {

@@ -49,7 +49,7 @@ public final class LogDirectory implements AutoCloseable {
   private final boolean hostCrashed;
   private final boolean wasUsed;
   private final OffsetCheckpoints checkpoints;
-  private final LostLogsFile lostLogs;
+  private final DirectoryState state;
 
   /**
    * Whether records may have been lost and the controller has not been notified. The flag survives
@@ -62,8 +62,6 @@ public final class LogDirectory implements AutoCloseable {
    * recovery.
    */
   private volatile boolean needsFullRecovery;
-
-  private volatile boolean isClosedCleanly;
 
   /** The directory's device and inode, or null if the file system has no file keys. */
   private final @Nullable Object fileKey;
@@ -88,7 +86,7 @@ public final class LogDirectory implements AutoCloseable {
             || hadCleanShutdown
             || names.contains(OffsetCheckpoints.HIGH_WATERMARK_CHECKPOINT)
             || HostCrashDetector.exists(path);
-    this.lostLogs = new LostLogsFile(path);
+    this.state = new DirectoryState(path);
     this.checkpoints =
         new OffsetCheckpoints(path, names, hasLogs, hadCleanShutdown, this::isInPlace);
     this.hostCrashed =
@@ -178,8 +176,8 @@ public final class LogDirectory implements AutoCloseable {
     return checkpoints;
   }
 
-  public LostLogsFile lostLogs() {
-    return lostLogs;
+  public DirectoryState state() {
+    return state;
   }
 
   /**
@@ -190,22 +188,12 @@ public final class LogDirectory implements AutoCloseable {
     return wasUsed;
   }
 
-  /** Returns the file with the id of this directory in ZooKeeper mode, and its count of starts. */
-  public Path startsFile() {
-    return path.resolve(".castellan_starts");
-  }
-
   /**
-   * Reads the epoch of the last KRaft broker that ran here, however it stopped; or -1. Valid until
-   * {@link #markInUse}.
+   * Reads the KRaft broker epoch of a clean shutdown, or of a crash of release 0.4; or -1. Valid
+   * until {@link #markInUse}.
    */
   public long lastEpoch() {
-    return hadCleanShutdown ? brokerEpoch : BrokerEpochFile.read(path);
-  }
-
-  /** Returns the file that holds {@link #lastEpoch}. */
-  public Path epochFile() {
-    return hadCleanShutdown ? path.resolve(CleanShutdownFile.FILE) : BrokerEpochFile.path(path);
+    return hadCleanShutdown ? brokerEpoch : LegacyStateFiles.readEpoch(path);
   }
 
   /** Returns true if the previous process shut down cleanly. */
@@ -270,7 +258,7 @@ public final class LogDirectory implements AutoCloseable {
       // crash between the two steps would be mistaken for a host crash.
       HostCrashDetector.write(path, List.of());
     }
-    BrokerEpochFile.delete(path);
+
     CleanShutdownFile.delete(path);
   }
 
@@ -358,11 +346,11 @@ public final class LogDirectory implements AutoCloseable {
     List<String> stray = new ArrayList<>();
     for (Path directory : directories(PartitionDirectoryName::mayHaveSuffix)) {
       String name = directory.getFileName().toString();
-      PartitionDirectoryName.State state = PartitionDirectoryName.parse(name).state();
-      if (state == PartitionDirectoryName.State.DELETING) {
+      PartitionDirectoryName.State kind = PartitionDirectoryName.parse(name).state();
+      if (kind == PartitionDirectoryName.State.DELETING) {
         deletions.add(dueMs, () -> deleteTree(directory));
         deleting.add(name);
-      } else if (state == PartitionDirectoryName.State.STRAY) {
+      } else if (kind == PartitionDirectoryName.State.STRAY) {
         stray.add(name);
       }
     }
@@ -619,18 +607,8 @@ public final class LogDirectory implements AutoCloseable {
       HostCrashDetector.delete(path);
     }
     if (checkpoints.unopenedLogs().isEmpty()) {
-      BrokerEpochFile.delete(path);
-      CleanShutdownFile.write(path, brokerEpoch, possibleDataLoss);
-      isClosedCleanly = true;
-    }
-  }
 
-  /** Returns all logs' start and end offsets as text, or null unless they were closed cleanly. */
-  public @Nullable String closedOffsets() {
-    try {
-      return isClosedCleanly ? checkpoints.describeFiles() : null;
-    } catch (StorageException e) {
-      return null;
+      CleanShutdownFile.write(path, brokerEpoch, possibleDataLoss);
     }
   }
 

@@ -230,15 +230,6 @@ public final class OffsetCheckpoints {
     write(HIGH_WATERMARK_CHECKPOINT, offsets);
   }
 
-  /** Reads the files again, and returns equal text for equal offsets. */
-  String describeFiles() {
-    return Stream.of(
-            RECOVERY_POINT_CHECKPOINT, LOG_START_OFFSET_CHECKPOINT, HIGH_WATERMARK_CHECKPOINT)
-        .map(name -> new TreeMap<>(new OffsetCheckpointFile(path.resolve(name)).read()))
-        .toList()
-        .toString();
-  }
-
   /** Carries the checkpoint entries of unopened logs over into a new checkpoint. */
   private void preserveUnopenedEntries(
       Map<TopicPartition, Long> known, Map<TopicPartition, Long> checkpoint) {

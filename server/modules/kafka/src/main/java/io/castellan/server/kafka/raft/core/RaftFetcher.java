@@ -2,13 +2,16 @@ package io.castellan.server.kafka.raft.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.LeaderChangeMessage;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.raft.core.RaftResponse.Flag;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +48,11 @@ final class RaftFetcher {
   /** Whether the leader's log has been compared with this one since the last failure. */
   private boolean compared;
 
+  /** The first of the committed batches that this leader lacks and that may be dropped, or -1. */
+  private long dropFrom = -1;
+
+  Predicate<List<byte[]>> mayDrop = values -> false;
+
   RaftFetcher(RaftNode node) {
     this.node = node;
     this.config = node.config;
@@ -60,6 +68,7 @@ final class RaftFetcher {
     retryMs = 0;
     leaderRetryMs = 0;
     failures = 0;
+    dropFrom = -1;
     compared = false;
     updater.reset();
   }
@@ -98,7 +107,7 @@ final class RaftFetcher {
 
   private @Nullable RecordBatch lastCommitted() {
     return committedOffset() > node.log.start().offset()
-        ? firstBatch(node.storage.read(committedOffset() - 1, 1))
+        ? firstBatch(node.storage.read((dropFrom < 0 ? committedOffset() : dropFrom) - 1, 1))
         : null;
   }
 
@@ -133,6 +142,10 @@ final class RaftFetcher {
    * fails if most controllers were restored or formatted again, because they use their epochs a
    * second time. So the batch's checksum is compared too. A leader whose log ends before the batch
    * is refused now, because by the next fetch it could have written other records there.
+   *
+   * <p>Volumes whose snapshots were taken seconds apart differ in this way too. So the comparison
+   * goes back over the batches that {@link #mayDrop}, and truncates them only once an earlier one
+   * matches.
    */
   private void compare(RecordBatch expected, RaftResponse.Body body) {
     RecordBatch theirs =
@@ -143,8 +156,30 @@ final class RaftFetcher {
                 && !none.bytes().isReadable()
                 && none.highWatermark() <= expected.baseOffset());
     if (isMissing || (theirs != null && theirs.crc() != expected.crc())) {
-      requireUncommitted(expected.baseOffset());
+      if (!isExpendable(expected)) {
+        requireUncommitted(expected.baseOffset());
+      }
+      dropFrom = expected.baseOffset();
+      compared = false;
+    } else if (dropFrom >= 0) {
+      LOG.warn(
+          "The quorum's leader has an older metadata log, as after a restore. Dropping this node's later records, which change no topic, config or ACL fromOffset={} logEndOffset={}",
+          dropFrom,
+          node.log.end().offset());
+      node.storage.truncate(dropFrom);
+      node.log.truncate(dropFrom);
+      node.log.setCommittedBefore(dropFrom);
+      dropFrom = -1;
     }
+  }
+
+  private boolean isExpendable(RecordBatch batch) {
+    RaftBatch decoded = RaftBatch.decode(batch);
+    // Neither a snapshot nor what the listener has can be undone.
+    return batch.baseOffset() >= node.committedOffset()
+        && batch.baseOffset() > node.log.start().offset()
+        && decoded.controls().stream().allMatch(LeaderChangeMessage.class::isInstance)
+        && mayDrop.test(decoded.values());
   }
 
   private RaftRequest request() {
@@ -181,6 +216,7 @@ final class RaftFetcher {
       }
       return;
     }
+    dropFrom = -1;
     compared = false;
     ErrorCode error = response.error();
     if (error == ErrorCode.UNKNOWN_LEADER_EPOCH
@@ -288,8 +324,7 @@ final class RaftFetcher {
   }
 
   private String lossRemedy() {
-    return "most controllers have lost data or were formatted again. Restore their metadata logs. To continue without the topics and configs that they lack, stop this node and "
-        + node.storage.setAsideStep();
+    return Fault.METADATA_LOG_AHEAD.text(node.storage.recordConflict());
   }
 
   private boolean append(ByteBuf bytes) {

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -101,6 +102,13 @@ public final class RaftNode {
     this.fetcher = new RaftFetcher(this);
     this.founding = new FoundingGuard(this);
     this.rejoin = new RejoinGuard(this, loss);
+  }
+
+  /**
+   * Names the batches that may go although they were committed, if a restored leader lacks them.
+   */
+  public void dropCommittedIf(Predicate<List<byte[]>> test) {
+    fetcher.mayDrop = test;
   }
 
   /** Starts the timers. */

@@ -39,9 +39,11 @@ public interface RaftStorage {
   /** Durably records that the node has made up for its {@link DataLoss}. */
   void clearDataLoss();
 
-  /** Returns the name of the file that records the {@link DataLoss}, for the operator. */
-  String dataLossFile();
+  /** Returns the operator's command that makes the node go on despite a loss. */
+  String acceptCommand();
 
-  /** Returns the operator's step that sets this log aside. */
-  String setAsideStep();
+  /** Notes that the leader lacks this log's records, and returns the {@link #acceptCommand}. */
+  default String recordConflict() {
+    return acceptCommand();
+  }
 }

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.raft.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.fault.Fault;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -161,9 +162,7 @@ final class RejoinGuard {
       LOG.warn(
           "This node has been part of a cluster, but its metadata log is empty, so it founds no new one. Check metadata.log.dir and its disk, and start all controllers. If none has the log, restore it from a backup");
     } else {
-      LOG.warn(
-          "This controller is new or has lost data, so it does not vote until it has caught up with the other voters, or has heard from them all. Start them. If they are gone for good, delete {} and restart; metadata that only they had is then lost",
-          node.storage.dataLossFile());
+      LOG.warn("{}", Fault.VOTER_REJOINING.text(node.storage.acceptCommand()));
     }
   }
 

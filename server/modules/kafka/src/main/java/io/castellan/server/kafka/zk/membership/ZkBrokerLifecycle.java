@@ -31,6 +31,7 @@ import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.BrokerResources;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.StartGuard;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
@@ -52,7 +53,6 @@ import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.kafka.zk.store.ZkAclStore;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.net.NettyTransport;
@@ -112,7 +112,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private final CompletableFuture<Void> metadataReceived = new CompletableFuture<>();
   private @Nullable LogDirectories directories;
-  private @Nullable StartCounters starts;
+  private @Nullable StartGuard guard;
   private Set<TopicPartition> olderThanTopic = Set.of();
   private @Nullable Membership membership;
   private long sessionId;
@@ -240,21 +240,21 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
 
   @Override
   public void checkDirectories() throws Exception {
-    starts = new StartCounters(znodes, lane, requireNonNull(directories), metadataCache.brokerId());
-    starts.check(store.topics());
+    guard = new StartGuard(requireNonNull(directories), runs(), store, metadataCache.brokerId());
+    guard.check(membershipConfig.config().settings());
     olderThanTopic = LogsWithoutId.olderThanTopic(directories, znodes, lane);
   }
 
   @Override
   public void recordStart() throws Exception {
-    requireNonNull(starts).recordStart();
+    requireNonNull(guard).recordStart();
     metadataCache.addImageListener((before, after) -> changes.refresh());
   }
 
   @Override
   public void recordStop() throws Exception {
     if (isConnected()) {
-      requireNonNull(starts).recordStop(metadataCache.currentImage());
+      requireNonNull(guard).recordStop();
     }
   }
 
@@ -556,32 +556,35 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
    * Older metadata would apply older retention, and delete the offsets of the topics that it lacks.
    */
   private void rejoin(Membership membership, int expiration) {
-    if (starts == null) {
+    if (guard == null) {
       startSession(membership);
       return;
     }
     znodes.holdWrites();
-    starts.isCurrent(
-        metadataCache.currentImage().clusterId(),
-        hasThisRun ->
-            changes.areStored(
-                hasChanges -> {
-                  if (closed || expiration != expirations) {
-                    return;
-                  }
-                  boolean isCurrent = hasThisRun && hasChanges;
-                  zk.acceptOlderServer(!isCurrent);
-                  znodes.releaseWrites(isCurrent);
-                  if (isCurrent) {
-                    startSession(membership);
-                  } else {
-                    log.error(
-                        Audience.pick(
-                            "ZooKeeper has lost this cluster's metadata or has an older copy, so this broker does not register again. Put ZooKeeper's current dataDir back. If that is gone, restart this broker to continue without the later topics and configs; it names any further step",
-                            "The cluster's metadata is lost or older than this node's, so the node serves no queues. Put the other nodes' current data directories back. If they are gone, restart this node; it names any further step"));
-                    lane.schedule(REJOIN_RETRY_MS, () -> rejoin(membership, expiration));
-                  }
-                }));
+    runs()
+        .isCurrent(
+            metadataCache.currentImage().clusterId(),
+            guard.started(),
+            hasThisRun ->
+                changes.areStored(
+                    hasChanges -> {
+                      if (closed || expiration != expirations) {
+                        return;
+                      }
+                      boolean isCurrent = hasThisRun && hasChanges;
+                      zk.acceptOlderServer(!isCurrent);
+                      znodes.releaseWrites(isCurrent);
+                      if (isCurrent) {
+                        startSession(membership);
+                      } else {
+                        log.error(Fault.METADATA_WENT_BACK.text());
+                        lane.schedule(REJOIN_RETRY_MS, () -> rejoin(membership, expiration));
+                      }
+                    }));
+  }
+
+  private ZkRunStore runs() {
+    return new ZkRunStore(znodes, lane, metadataCache.brokerId());
   }
 
   private void register(Membership membership) {

@@ -166,12 +166,7 @@ final class MemoryStorage implements RaftStorage {
   }
 
   @Override
-  public String dataLossFile() {
-    return "the marker";
-  }
-
-  @Override
-  public String setAsideStep() {
-    return "move the log";
+  public String acceptCommand() {
+    return "the command";
   }
 }

@@ -1,17 +1,23 @@
 package io.castellan.server.kafka.zk.membership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
-import io.castellan.server.kafka.log.LogCheckpointOffsets;
+import io.castellan.server.kafka.log.dir.DirectoryState;
+import io.castellan.server.kafka.log.dir.LogDirectoryReport;
+import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.zk.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.storage.StateFile;
+import io.castellan.server.storage.TextChecksum;
 import io.castellan.testing.Await;
 import io.castellan.zk.protocol.KeeperError;
 import java.nio.file.Files;
@@ -28,6 +34,9 @@ import org.junit.jupiter.api.Test;
 
 /** Compares a broker's log directories with ZooKeeper. */
 class StoredLogsCheckTest extends BrokerMembershipTestBase {
+  private static final String ZNODE = "/cluster/castellan_starts_" + BROKER;
+  private static final String SEGMENT = "t-0/00000000000000000000.log";
+
   @Test
   void aUsedDirectoryFoundsNoClusterUnderAWrongChroot() throws Exception {
     try (LogDirectories directories = LogDirectories.open(List.of(dir))) {
@@ -51,18 +60,18 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
       broker.onDirectoriesOpened(directories);
       broker.checkDirectories();
       broker.recordStart();
-      String path = "/cluster/castellan_starts_" + BROKER;
-      String backup = read(path);
+
+      String backup = read(ZNODE);
       broker.checkDirectories();
       broker.recordStart();
-      String current = read(path);
+      String current = read(ZNODE);
 
-      put(path, backup);
+      put(ZNODE, backup);
       zookeeper.expireAllExcept(toolClient.sessionId());
       Await.strictly(() -> !lines.containing("does not register again").isEmpty());
       assertEquals(KeeperError.NO_NODE, exists("/brokers/ids/" + BROKER));
       long epoch = broker.controllerClient().brokerEpoch();
-      put(path, current);
+      put(ZNODE, current);
       zookeeper.expireAllExcept(toolClient.sessionId());
       Await.strictly(() -> broker.controllerClient().brokerEpoch() > epoch);
     }
@@ -90,61 +99,90 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void aZeroedStartsFileIsLoggedAndAMissingOneIsNot() throws Exception {
-    try (LogDirectories directories = LogDirectories.open(List.of(dir));
-        var lines = new BrokerLoggingCapture()) {
-      ZkBrokerLifecycle broker = joinedBroker("");
-      broker.onDirectoriesOpened(directories);
-      broker.checkDirectories();
-      assertEquals(0, lines.containing("Ignoring a damaged file").size());
-      Files.write(dir.resolve(".castellan_starts"), new byte[43]);
-      broker.checkDirectories();
-      assertEquals(1, lines.containing("Ignoring a damaged file").size());
+  void aDamagedStateFileMakesEveryAbsentLogCountAsLost() throws Exception {
+    ZkBrokerLifecycle broker = brokerWithTopic();
+    Files.write(dir.resolve(StateFile.NAME), new byte[43]);
+    run(broker, "");
+    assertEquals(Set.of(new TopicPartition("t", 0)), new DirectoryState(dir).lostLogs());
+  }
+
+  @Test
+  void anOlderZooKeeperIsRefusedOnlyIfItLacksATopicOrARetention() throws Exception {
+    ZkBrokerLifecycle broker = brokerWithTopic();
+    run(broker, "a");
+    String backup = read(ZNODE);
+    run(broker, "b");
+    put(ZNODE, backup);
+    run(broker, "c");
+    put(ZNODE, backup);
+    put("/config/topics/t", "{\"version\":1,\"config\":{\"retention.ms\":\"1\"}}");
+    assertRefused(broker, Fault.METADATA_OLDER);
+    put("/config/topics/t", "{\"version\":1,\"config\":{}}");
+    Files.move(dir.resolve("t-0"), dir.resolve("later-0"));
+    assertRefused(broker, Fault.METADATA_OLDER);
+  }
+
+  @Test
+  void aCopyIsCurrentIfItHasTheLastRecordsAndAnAcceptanceCountsOnce() throws Exception {
+    ZkBrokerLifecycle broker = brokerWithTopic();
+    Path state = dir.resolve(StateFile.NAME);
+    run(broker, "a");
+    byte[] backup = Files.readAllBytes(state);
+    run(broker, "b");
+    Files.write(state, backup);
+    run(broker, "c");
+    for (int time = 0; time < 2; time++) {
+      Files.write(state, backup);
+      Files.writeString(dir.resolve(SEGMENT), "a");
+      assertRefused(broker, Fault.LOGS_OLDER);
+      LogDirectoryReport.of(dir).losses().get(0).accept().run();
+      run(broker, "d");
+      assertEquals(List.of(), LogDirectoryReport.of(dir).losses());
     }
   }
 
   @Test
-  void aBackupOfZooKeeperFromTheLastRunIsNoticed() throws Exception {
-    try (LogDirectories directories = LogDirectories.open(List.of(dir))) {
-      ZkBrokerLifecycle broker = joinedBroker("");
-      broker.onDirectoriesOpened(directories);
-      broker.checkDirectories();
-      broker.recordStart();
-      String path = "/cluster/castellan_starts_" + BROKER;
-      String backup = read(path);
-      broker.recordStop();
-      broker.checkDirectories();
-      put(path, backup);
-      assertThrows(BrokerClusterJoinException.class, broker::checkDirectories);
+  void theCountsOfRelease04StillShowABackupAlsoAfterARollback() throws Exception {
+    ZkBrokerLifecycle broker = brokerWithTopic();
+    Path starts = dir.resolve(".castellan_starts");
+    Files.createDirectory(dir.resolve("t-0"));
+    for (String id : List.of("upgrade", "rollback")) {
+      put(ZNODE, id + " 7 true false false -;absent 9 false false false -;");
+      Files.writeString(starts, TextChecksum.append(id + " 5 5 -\n"));
+      assertRefused(broker, Fault.LOGS_OLDER);
+      assertTrue(Files.exists(starts), "0.4 must refuse it too");
+      Files.writeString(starts, TextChecksum.append(id + " 6 7 -\n"));
+      run(broker, "a");
+      assertFalse(Files.exists(starts));
+      assertFalse(ReplicaFlag.INTACT.isSet(dir.resolve("t-0")), "0.4 may have withdrawn the vote");
+      assertFalse(read(ZNODE).contains(" "), "0.4 must find no entry");
+      ReplicaFlag.INTACT.set(dir.resolve("t-0"), true);
     }
   }
 
-  @Test
-  void aCopyFromACleanStopIsCurrentUntilALogChanges() throws Exception {
+  private ZkBrokerLifecycle brokerWithTopic() throws Exception {
     ZkBrokerLifecycle broker = joinedBroker("");
     createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(BROKER))));
     awaitImage(broker, image -> image.partition("t", 0) != null);
-    Files.createDirectory(dir.resolve("t-0"));
-    Path starts = dir.resolve(".castellan_starts");
-    runUntil(broker, 10);
-    byte[] backup = Files.readAllBytes(starts);
-    runUntil(broker, 10);
-
-    Files.write(starts, backup);
-    runUntil(broker, 11);
-
-    Files.write(starts, backup);
-    assertThrows(BrokerClusterJoinException.class, () -> runUntil(broker, 11));
+    return broker;
   }
 
-  private void runUntil(ZkBrokerLifecycle broker, long endOffset) throws Exception {
+  private void assertRefused(ZkBrokerLifecycle broker, Fault fault) {
+    String refusal =
+        assertThrows(BrokerClusterJoinException.class, () -> run(broker, "")).toString();
+    assertTrue(refusal.endsWith("fault=" + fault), refusal);
+  }
+
+  private void run(ZkBrokerLifecycle broker, String records) throws Exception {
     try (LogDirectories directories = LogDirectories.open(List.of(dir))) {
       broker.onDirectoriesOpened(directories);
       broker.checkDirectories();
       broker.recordStart();
-      var log = new LogCheckpointOffsets(new TopicPartition("t", 0), endOffset, 0, endOffset, -1);
-      directories.online().get(0).checkpoints().writeRecoveryPointsAndStartOffsets(List.of(log));
-      directories.online().get(0).markCleanShutdown();
+      directories.online().get(0).state().setRetention("0");
+      if (!records.isEmpty()) {
+        Files.createDirectories(dir.resolve("t-0"));
+        Files.writeString(dir.resolve(SEGMENT), records);
+      }
       broker.recordStop();
     }
   }
@@ -159,7 +197,7 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
       broker.onDirectoriesOpened(directories);
       broker.checkDirectories();
       assertEquals(
-          Set.of(new TopicPartition("t", 0)), directories.online().get(0).lostLogs().partitions());
+          Set.of(new TopicPartition("t", 0)), directories.online().get(0).state().lostLogs());
     }
   }
 }

@@ -1,0 +1,62 @@
+package io.castellan.server.kafka.membership.core;
+
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * A run of a broker, as the metadata and each of its log directories record it.
+ *
+ * @param number the broker epoch in KRaft mode, or else a count of starts and clean stops
+ * @param directories by id
+ */
+public record BrokerRun(long number, Map<String, Entry> directories) {
+  public static final BrokerRun NONE = new BrokerRun(-1, Map.of());
+
+  /**
+   * One directory of a run.
+   *
+   * @param number the run's, unless the directory was offline
+   * @param digest of its logs at the clean stop, or empty if that is unknown
+   * @param standIn whether it waited for the disk of a single replica, and so took no others
+   * @param awaited whether a replicated partition counted a lost log as in sync
+   */
+  public record Entry(long number, String digest, boolean standIn, boolean awaited) {
+    public Entry(long number) {
+      this(number, "", false, false);
+    }
+  }
+
+  public static BrokerRun of(Map<String, String> fields) {
+    Map<String, Entry> directories = new TreeMap<>();
+    for (String key : fields.keySet()) {
+      if (key.endsWith(".number")) {
+        String id = key.substring(0, key.lastIndexOf('.'));
+        directories.put(
+            id,
+            new Entry(
+                Long.parseLong(fields.get(key)),
+                fields.getOrDefault(id + ".digest", ""),
+                Boolean.parseBoolean(fields.get(id + ".stand-in")),
+                Boolean.parseBoolean(fields.get(id + ".awaited"))));
+      }
+    }
+    return new BrokerRun(Long.parseLong(fields.getOrDefault("number", "-1")), directories);
+  }
+
+  public Map<String, String> fields() {
+    Map<String, String> fields = new TreeMap<>(Map.of("number", Long.toString(number)));
+    directories.forEach(
+        (id, entry) -> {
+          fields.put(id + ".number", Long.toString(entry.number));
+          fields.put(id + ".digest", entry.digest);
+          fields.put(id + ".stand-in", Boolean.toString(entry.standIn));
+          fields.put(id + ".awaited", Boolean.toString(entry.awaited));
+        });
+    return fields;
+  }
+
+  /** Returns a directory's entry, whose number is -1 if the run did not have it. */
+  public Entry entry(String id) {
+    return directories.getOrDefault(id, new Entry(-1));
+  }
+}
