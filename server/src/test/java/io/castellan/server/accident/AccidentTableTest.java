@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.HarmlessOperation;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,12 +19,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.function.ThrowingConsumer;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the cells, which are named {@code column/row/victim}: the quick ones, all in the full
- * matrix, or those that match the regular expression in {@code -Dcastellan.cells}. Each leaves its
- * log in {@code target/accidents}.
+ * Runs the cells, which are named {@code column/row/victim} or {@code column/harmless/operation}:
+ * the quick ones, all in the full matrix, or those that match the regular expression in {@code
+ * -Dcastellan.cells}. Each leaves its log in {@code target/accidents}.
  */
 @Tag("slow")
 @RealTimers
@@ -54,7 +56,13 @@ class AccidentTableTest {
           "amqp-1/part-deleted/rabbit-version-2",
           "amqp-3/missing/rabbit",
           "amqp-3/link-cut/rabbit-rabbit1",
-          "amqp-kraft-3/power-cut/node");
+          "amqp-kraft-3/power-cut/node",
+          "kafka-zk-1/harmless/copied-without-state",
+          "kafka-zk-1/harmless/first-from-earlier-run",
+          "kraft-1/harmless/last-from-earlier-run",
+          "kraft-isolated-1/harmless/copied-in-two-passes",
+          "kraft-isolated-1/harmless/snapshots-in-order",
+          "amqp-1/harmless/crash-loop");
 
   /** Cells mostly wait for timeouts, so several run at once. */
   private final ExecutorService runners =
@@ -72,9 +80,24 @@ class AccidentTableTest {
       Workload unused = column.define.apply(plan);
       for (Accident row : Accident.values()) {
         for (String victim : row.victims.apply(plan).map(Victim::name).toList()) {
-          String name =
-              (column + "/" + row + "/" + victim).toLowerCase(Locale.ROOT).replace('_', '-');
-          cells.put(name, () -> run(name.replace('/', '.'), column, row, victim));
+          add(
+              cells,
+              column,
+              row + "/" + victim,
+              row.needsProxies(),
+              trial ->
+                  trial.run(
+                      row,
+                      row.victims
+                          .apply(trial.site)
+                          .filter(one -> one.name().equals(victim))
+                          .findAny()
+                          .orElseThrow()));
+        }
+      }
+      for (HarmlessOperation row : HarmlessOperation.values()) {
+        if (isHarmless(column, row)) {
+          add(cells, column, "harmless/" + row, false, trial -> trial.run(row));
         }
       }
     }
@@ -92,16 +115,34 @@ class AccidentTableTest {
     return tests.stream();
   }
 
-  private void run(String name, Deployment column, Accident row, String victim) {
-    Site site = new Site(directory.resolve(name), row.needsProxies());
+  /**
+   * A KRaft controller keeps no digest of a broker's logs, so only a second directory can vouch for
+   * an older one.
+   */
+  private static boolean isHarmless(Deployment column, HarmlessOperation row) {
+    return column.name().matches("(KAFKA_ZK|KRAFT|AMQP)_[13]")
+        || (column == Deployment.KRAFT_ISOLATED_1
+            && row != HarmlessOperation.LAST_FROM_EARLIER_RUN);
+  }
+
+  private void add(
+      Map<String, Runnable> cells,
+      Deployment column,
+      String row,
+      boolean proxied,
+      ThrowingConsumer<Trial> script) {
+    String name = (column + "/" + row).toLowerCase(Locale.ROOT).replace('_', '-');
+    cells.put(name, () -> run(name.replace('/', '.'), column, proxied, script));
+  }
+
+  private void run(
+      String name, Deployment column, boolean proxied, ThrowingConsumer<Trial> script) {
+    Site site = new Site(directory.resolve(name), proxied);
     Path logFile = Path.of("target", "accidents", name + ".log");
     try (Closer afterwards = new Closer()) {
       afterwards.<AutoCloseable>add(() -> site.log.save(logFile));
-      Trial trial = new Trial(site, column.define.apply(site));
-      trial.run(
-          row,
-          row.victims.apply(site).filter(one -> one.name().equals(victim)).findAny().orElseThrow());
-    } catch (Exception | AssertionError e) {
+      script.accept(new Trial(site, column.define.apply(site)));
+    } catch (Throwable e) {
       throw new AssertionError(e.getMessage() + "; see " + logFile, e);
     }
   }

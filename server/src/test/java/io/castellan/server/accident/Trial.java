@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.HarmlessOperation;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,13 +43,8 @@ final class Trial {
   }
 
   void run(Accident accident, Victim victim) throws Exception {
-    site.log.capture("operator");
     try (Closer cleanUp = new Closer()) {
-      cleanUp.add(site.network);
-      site.machines.forEach(machine -> cleanUp.<AutoCloseable>add(machine::kill));
-      for (Volume volume : disks()) {
-        Files.createDirectories(volume.path());
-      }
+      setUp(cleanUp);
       expectServed();
       site.log.step("accident " + accident + " " + victim.name());
       accident.script.run(this, victim);
@@ -60,6 +57,69 @@ final class Trial {
                       && Files.notExists(volume.sibling("unmounted")))) {
         assertEquals(List.of(), ledger.reusedIds(), "Ids were given twice");
       }
+    }
+  }
+
+  void run(HarmlessOperation operation) throws Exception {
+    try (Closer cleanUp = new Closer()) {
+      setUp(cleanUp);
+      operation.run(new Unattended());
+      awaitServed();
+    }
+  }
+
+  private void setUp(Closer cleanUp) throws IOException {
+    site.log.capture("operator");
+    cleanUp.add(site.network);
+    site.machines.forEach(machine -> cleanUp.<AutoCloseable>add(machine::kill));
+    for (Volume volume : disks()) {
+      Files.createDirectories(volume.path());
+    }
+  }
+
+  /** The deployment without an operator: no remedy is followed, and no start is repeated. */
+  private final class Unattended implements HarmlessOperation.Subject {
+    @Override
+    public List<Path> volumes() {
+      return site.volumes().stream().map(Volume::path).toList();
+    }
+
+    @Override
+    public void start() throws InterruptedException {
+      site.machines.forEach(machine -> machine.start(Map.of()));
+      await(
+          "A start hangs", () -> assertFalse(site.machines.stream().anyMatch(Machine::isStarting)));
+      site.machines.forEach(machine -> assertTrue(machine.isRunning(), machine + " has refused"));
+      if (!ledger.acknowledged().isEmpty()) {
+        awaitServed();
+      }
+    }
+
+    @Override
+    public void stop() throws InterruptedException {
+      for (int i = site.machines.size() - 1; i >= 0; i--) {
+        site.machines.get(i).stop();
+      }
+    }
+
+    @Override
+    public void kill() throws InterruptedException {
+      for (int i = site.machines.size() - 1; i >= 0; i--) {
+        site.machines.get(i).kill();
+      }
+    }
+
+    @Override
+    public void write() throws InterruptedException {
+      round++;
+      await("Writes fail", () -> workload.write(ledger, round));
+      await("Replicas are not in sync", workload::checkInSync);
+    }
+
+    @Override
+    public Runnable mark() {
+      Set<String> before = ledger.acknowledged().keySet();
+      return () -> ledger.retain(before);
     }
   }
 
