@@ -99,6 +99,8 @@ public final class ShareGroupStateTopicPruner {
    * Thread-safe.
    */
   void delete(PartitionHandle partition, int partitionIndex, long until) {
+    // A power cut must not keep the deletion and lose the snapshots that allow it.
+    partition.flush();
     partition.deleteRecords(
         until,
         TIMEOUT_MS,

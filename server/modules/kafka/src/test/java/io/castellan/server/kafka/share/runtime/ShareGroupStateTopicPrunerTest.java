@@ -4,12 +4,28 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.partition.PartitionHandle;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ShareGroupStateTopicPrunerTest {
+
+  @Test
+  @SuppressWarnings("NullAway") // Deleting records does not use the runtime.
+  void fsyncsTheSnapshotsBeforeItDeletesWhatTheyReplace(@TempDir Path directory) throws Exception {
+    try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
+      PartitionHandle partition = partitions.lead(0, 1);
+      PartitionLeaderFixture.append(partition);
+      PartitionLeaderFixture.append(partition);
+      new ShareGroupStateTopicPruner(null, partitions.table(), partition.lane(), 1000)
+          .delete(partition, 0, 1);
+      Await.strictly(() -> partition.view().logStartOffset() == 1);
+      assertEquals(partition.view().logEndOffset(), partition.partition().log().recoveryPoint());
+    }
+  }
+
   @Test
   // The pruner gets a null coordinator runtime, because deleting records does not use it.
   @SuppressWarnings("NullAway")
