@@ -43,7 +43,11 @@ public final class TruncatedRecords {
       SegmentBatchHeaderCursor first = segment.find(fromOffset, size);
       Path kept = SegmentFiles.path(directory, segment.baseOffset(), suffix);
       if (first != null && segment.baseOffset() > fromOffset) {
-        Files.createLink(kept, segment.path());
+        try {
+          Files.createLink(kept, segment.path());
+        } catch (IOException | UnsupportedOperationException noLinks) {
+          copy(segment.path(), 0, size, kept);
+        }
       } else if (first != null) {
         copy(segment.path(), first.position(), size, kept);
       }
