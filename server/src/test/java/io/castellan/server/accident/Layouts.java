@@ -173,6 +173,7 @@ final class Layouts {
     config.put("offsets.topic.num.partitions", "1");
     config.put("offsets.topic.replication.factor", Integer.toString(count));
     config.put("replica.lag.time.max.ms", SESSION_MS);
+    config.put("castellan.unclean.recovery.timeout.ms", SESSION_MS);
     config.put("replica.fetch.backoff.ms", "200");
     config.put("log.index.size.max.bytes", "4096");
     config.put("log.segment.delete.delay.ms", "0");

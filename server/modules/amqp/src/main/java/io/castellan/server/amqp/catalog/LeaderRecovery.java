@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds leaders for the partitions whose in-sync replicas are all down, as after a power cut. It
  * needs no definitions and no decider: each replica compares the logs, and the controller grants
- * one claim in an epoch.
+ * one claim in an epoch. Like any leader, one that may have lost unflushed records then waits for
+ * the remaining replicas, and fetches what they have, before it serves.
  */
 public final class LeaderRecovery {
   private static final Logger log = LoggerFactory.getLogger(LeaderRecovery.class);

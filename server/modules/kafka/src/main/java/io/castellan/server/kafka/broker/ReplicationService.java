@@ -4,6 +4,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.config.ReplicationSettings;
 import io.castellan.server.config.Settings;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -13,9 +14,11 @@ import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.partition.RemoteLogService;
 import io.castellan.server.kafka.partition.ReplicationContext;
 import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
+import io.castellan.server.kafka.replication.fetcher.LogEndClient;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherManager;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
+import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.LogCluster;
@@ -32,6 +35,7 @@ final class ReplicationService implements AutoCloseable {
   private final BrokerLifecycle lifecycle;
   private final MetadataCache metadataCache;
   private final ReplicaFetcherManager fetchers;
+  private final PerBrokerClientCache<BrokerClient> followers;
   private final PartitionReplicationStats stats;
   private final @Nullable RemoteLogService remoteLogs;
 
@@ -61,6 +65,7 @@ final class ReplicationService implements AutoCloseable {
             Math.max(
                 Math.max(config.sockets().requestMaxBytes(), LogCluster.MAX_BATCH_BYTES),
                 2 * settings.responseBytes()));
+    this.followers = interBroker.perBroker(clientConfig);
     this.fetchers =
         new ReplicaFetcherManager(
             new ReplicaFetcherConfig(
@@ -112,13 +117,20 @@ final class ReplicationService implements AutoCloseable {
 
   /** Returns the config and services that partitions need for replication. */
   ReplicationContext replicationContext() {
+    int recoveryTimeoutMs = config.settings().getInt("castellan.unclean.recovery.timeout.ms");
     return new ReplicationContext(
         config.replication().lagTimeMs(),
         brokerLiveness(),
         lifecycle.controllerClient().isrChangeSubmitter(),
         fetchers,
         stats,
-        remoteLogs);
+        remoteLogs,
+        recoveryTimeoutMs == 0
+            ? null
+            : new LogEndClient(
+                metadataCache.brokerId(),
+                recoveryTimeoutMs,
+                id -> followers.forBroker(metadataCache.image().broker(id))));
   }
 
   /**
@@ -153,5 +165,6 @@ final class ReplicationService implements AutoCloseable {
   @Override
   public void close() {
     fetchers.close();
+    followers.close();
   }
 }

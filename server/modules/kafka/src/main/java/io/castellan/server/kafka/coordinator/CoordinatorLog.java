@@ -48,6 +48,11 @@ public interface CoordinatorLog {
    */
   void awaitReplication(int partition, Consumer<ErrorCode> onReplicated);
 
+  /** Runs a task, on any thread, once a new leader has fetched what it lost in a crash. */
+  default void whenRecovered(int partition, Runnable task) {
+    task.run();
+  }
+
   /** Returns true if a crash may have removed the latest records of the partition for good. */
   default boolean mayHaveLostTail(int partition) {
     return false;

@@ -54,7 +54,9 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
    * @param onLoaded called on the loading thread, the only one that has seen the shard
    */
   void load(int partition, Consumer<CoordinatorLoadResult<S>> onLoaded) {
-    executors.apply(partition).execute(() -> onLoaded.accept(read(partition)));
+    log.whenRecovered(
+        partition,
+        () -> executors.apply(partition).execute(() -> onLoaded.accept(read(partition))));
   }
 
   private CoordinatorLoadResult<S> read(int partition) {

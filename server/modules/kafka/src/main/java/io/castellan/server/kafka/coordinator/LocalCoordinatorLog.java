@@ -151,6 +151,16 @@ public final class LocalCoordinatorLog implements CoordinatorLog {
   }
 
   @Override
+  public void whenRecovered(int partition, Runnable task) {
+    PartitionHandle handle = partitions.find(topic, partition);
+    if (handle == null) {
+      task.run();
+    } else {
+      handle.whenRecovered(task);
+    }
+  }
+
+  @Override
   public boolean mayHaveLostTail(int partition) {
     PartitionHandle handle = partitions.find(topic, partition);
     return handle != null && handle.mayHaveLostTail();

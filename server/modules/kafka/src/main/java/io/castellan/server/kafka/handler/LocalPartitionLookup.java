@@ -88,6 +88,18 @@ public final class LocalPartitionLookup {
   }
 
   /**
+   * Looks up a partition for another replica, of which this broker must be the leader or a
+   * follower.
+   */
+  public Result findForReplica(String topic, int partition, int replicaId, int leaderEpoch) {
+    PartitionHandle found = registry.find(topic, partition);
+    return found != null
+            && (found.role().isLeader() || found.role().follows(replicaId, leaderEpoch))
+        ? new Result(ErrorCode.NONE, found)
+        : findLeader(topic, partition);
+  }
+
+  /**
    * Selects a preferred read replica in the consumer's rack; see {@link
    * ClusterMetadataLookup#preferredReadReplica}.
    */

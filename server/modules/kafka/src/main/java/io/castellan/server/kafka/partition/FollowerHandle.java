@@ -68,8 +68,10 @@ public final class FollowerHandle {
 
   /** Starts replicating the partition from its leader, or resumes after a backoff. */
   public void resume(Consumer<NextReplicaFetcherStep> callback) {
-    if (partition.config().tiering().enabled()) {
-      // The next step may restart the log.
+    if (partition.config().tiering().enabled()
+        || replicator.hasFailed()
+        || partition.recovery() != null) {
+      // The next step may restart or fsync the log.
       runTruncation(FollowerPartitionReplicator::nextAction, callback);
     } else {
       run(task(FollowerPartitionReplicator::nextAction, callback));
@@ -95,6 +97,8 @@ public final class FollowerHandle {
           // A new log start offset deletes segments and fsyncs the leader epochs.
           if (partition.lane().canHandOver()
               && (leaderLogStartOffset > partition.view().logStartOffset()
+                  || partition.recovery() != null
+                  || partition.compactionGuard().mayFlush(highWatermark)
                   || partition.appendMayBlock(records))) {
             partition.lane().handOver(append);
           } else {

@@ -11,7 +11,6 @@ import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import io.castellan.server.kafka.replication.core.FollowerLogOffsetsProvider;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
-import io.castellan.server.logs.LogCluster;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -20,14 +19,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Replicates a partition from one leader in one leader epoch: truncates the diverging part of the
- * log and appends the fetched records. Owned by the partition's lane.
+ * log and appends the fetched records. During an {@link UncleanRecovery}, a follower stands in for
+ * the leader. Owned by the partition's lane.
  */
 final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private static final Logger logger = LoggerFactory.getLogger(FollowerPartitionReplicator.class);
   private static final NextReplicaFetcherStep BACK_OFF = new NextReplicaFetcherStep.BackOff();
+  private static final NextReplicaFetcherStep STOP = new NextReplicaFetcherStep.Stop();
 
   private final Partition partition;
   private final int leader;
@@ -36,10 +38,12 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private final PartitionReplicationStats stats;
   private final ReplicaFetcherService fetchers;
   private final boolean hasTieredStorage;
+  private final @Nullable UncleanRecovery recovery;
+  private final CompactionGuard compaction;
 
   /**
-   * Whether the log was truncated and the checkpoint files may still hold offsets from before the
-   * truncation.
+   * Whether the checkpoint files may still hold offsets from before a truncation, or from before
+   * the copy of a compacted log.
    */
   private boolean checkpointsStale;
 
@@ -56,10 +60,12 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private volatile boolean failed;
 
   FollowerPartitionReplicator(
-      Partition partition, LeaderAndIsrPartitionState partitionState, ReplicationContext context) {
+      Partition partition, int leader, int leaderEpoch, ReplicationContext context) {
     this.partition = partition;
-    this.leader = partitionState.leader();
-    this.leaderEpoch = partitionState.leaderEpoch();
+    this.leader = leader;
+    this.leaderEpoch = leaderEpoch;
+    this.recovery = partition.recovery();
+    this.compaction = partition.compactionGuard();
     this.stats = context.stats();
     this.fetchers = context.fetchers();
     this.hasTieredStorage = context.remoteLogs() != null;
@@ -137,7 +143,16 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     while (true) {
       FollowerFetchStateMachine.Step step = stateMachine.next();
       if (step instanceof FollowerFetchStateMachine.Truncate truncation) {
-        truncate(truncation);
+        if (recovery != null && !recovery.mayTruncateTo(truncation.offset())) {
+          recovery.fetchNext();
+          return STOP;
+        }
+        reportTruncation(truncation);
+        if (recovery == null && compaction.losesReplacements(truncation.offset())) {
+          return refetch();
+        }
+        checkpointsStale |= truncation.offset() < logEndOffset();
+        log().truncateTo(truncation.offset(), nowMs());
       } else if (step instanceof FollowerFetchStateMachine.TruncateFullyAndStartAt restart) {
         logger.warn(
             "Follower log ends below the leader's log start offset; deleting it and restarting"
@@ -151,7 +166,13 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
         if (!restartAfter(after)) {
           return prefix == null ? BACK_OFF : new NextReplicaFetcherStep.Await(prefix);
         }
+      } else if (recovery != null && recovery.hasReachedTarget()) {
+        checkpointsStale |= compaction.flushReplacements(nowMs());
+        log().flush();
+        recovery.fetchNext();
+        return STOP;
       } else {
+        checkpointsStale |= compaction.flushReplacements(nowMs());
         log().flushIfPromised();
         return new NextReplicaFetcherStep.SendRequest(step, logStartOffset());
       }
@@ -159,7 +180,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     }
   }
 
-  private void truncate(FollowerFetchStateMachine.Truncate truncation) {
+  private void reportTruncation(FollowerFetchStateMachine.Truncate truncation) {
     if (truncation.committedRecords() > 0) {
       stats.onCommittedRecordsLost(truncation.committedRecords());
       logger.error(
@@ -174,8 +195,11 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
           keepTail(truncation.offset()));
     } else if (truncation.offset() < logEndOffset()) {
       // A follower learns of a commit late, and a clean shutdown seldom leaves uncommitted records.
+      // After a power cut, the high watermark is that of the last checkpoint.
       boolean mayBeCommitted =
-          partition.storage().directory().hadCleanShutdown() && partition.appendedBytes() == 0;
+          partition.dataLossHandler().isTailInDoubt()
+              || (partition.storage().directory().hadCleanShutdown()
+                  && partition.appendedBytes() == 0);
       logger.info(
           "Truncating the follower log to match the leader partition={} leader={} leaderEpoch={}"
               + " from={} to={}{}",
@@ -186,8 +210,20 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
           truncation.offset(),
           mayBeCommitted ? " copy=" + keepTail(truncation.offset()) : "");
     }
-    checkpointsStale |= truncation.offset() < logEndOffset();
-    log().truncateTo(truncation.offset(), nowMs());
+  }
+
+  private NextReplicaFetcherStep refetch() {
+    partition
+        .logger()
+        .log(
+            logger,
+            Level.WARN,
+            "This replica has dropped older records for newer ones that the leader lacks; fetching the whole log again",
+            partition.topicPartition(),
+            "leader={}",
+            leader);
+    compaction.refetch();
+    return STOP;
   }
 
   /**
@@ -205,6 +241,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   NextReplicaFetcherStep onFetched(ByteBuf records, long highWatermark, long leaderLogStartOffset) {
     if (records.isReadable()) {
       partition.topicIdState().awaitPersisted();
+      long fromOffset = logEndOffset();
       LogAppendResult result =
           log().append(records, leaderEpoch, nowMs(), AppendOrigin.REPLICATION);
       if (result.error() != ErrorCode.NONE) {
@@ -217,6 +254,17 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
         return onFailure();
       }
       partition.onReplicated(records.readableBytes());
+      compaction.onAppended(records, fromOffset, highWatermark, leaderEpoch);
+    }
+    if (recovery == null && compaction.isMissingReplacements(highWatermark)) {
+      return refetch();
+    }
+    // A new leader's high watermark may be old, so passing it does not show that nothing is
+    // missing.
+    if (recovery == null
+        && (logEndOffset() == highWatermark
+            || (logEndOffset() > highWatermark && latestEpoch() == leaderEpoch))) {
+      partition.dataLossHandler().setTailInDoubt(false);
     }
     if (failed) {
       failed = false;
@@ -229,7 +277,8 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
       log().updateHighWatermark(highWatermark);
     }
     long newLogStartOffset = Math.min(leaderLogStartOffset, highWatermark());
-    if (newLogStartOffset > logStartOffset() && prepareToDelete(newLogStartOffset)) {
+    if (newLogStartOffset > logStartOffset()
+        && compaction.prepareToDelete(newLogStartOffset, highWatermark, leaderEpoch)) {
       partition
           .logger()
           .logDeletion(
@@ -243,30 +292,6 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
       log().advanceLogStartOffset(newLogStartOffset, nowMs());
     }
     return nextAction();
-  }
-
-  /**
-   * Returns whether the log may start at an offset. The AMQP server copies old messages to the end
-   * of a log before it deletes them, so a power cut must not keep the deletion and lose the copies.
-   * Waiting for a whole segment keeps the fsyncs rare.
-   */
-  private boolean prepareToDelete(long offset) {
-    if (!LogCluster.isDense(partition.topicPartition().topic())
-        || log().recoveryPoint() >= logEndOffset()) {
-      return true;
-    }
-    if (log().view().floorIndex(offset) == 0) {
-      return false;
-    }
-    try {
-      log().flush();
-    } catch (StorageException e) {
-      // On a full disk, the deletion is the only way out.
-      if (!e.isFull()) {
-        throw e;
-      }
-    }
-    return true;
   }
 
   NextReplicaFetcherStep onDiverging(LeaderEpochEndOffset end) {
@@ -312,7 +337,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
         "broker "
             + leader
             + " has moved the next records to tiered storage, which is off on this broker. Turn it on, or keep the topic's replicas on brokers that have it");
-    return new NextReplicaFetcherStep.Stop();
+    return STOP;
   }
 
   NextReplicaFetcherStep onLocalStart(long offset, int epoch) {

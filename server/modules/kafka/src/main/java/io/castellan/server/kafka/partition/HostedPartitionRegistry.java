@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The partitions that this broker serves, by topic name and topic id. Thread-safe; only {@link
- * ReplicaManager} modifies it.
+ * ReplicaManager} adds and removes them.
  */
 public final class HostedPartitionRegistry {
   private final ConcurrentHashMap<String, ConcurrentHashMap<Integer, PartitionHandle>> topics =

@@ -45,6 +45,11 @@ final class InDoubtGuard {
     return lostTailOffset;
   }
 
+  /** Notes that the log is now the most complete one, which may have lost its end too. */
+  void onRecovered() {
+    lostTailOffset = partition.log().logEndOffset();
+  }
+
   /** Doubts every open transaction, if no earlier leader vouches for the end of this log. */
   void onRoleChange(PartitionRole before, PartitionRole after, int brokerId) {
     overtaken.clear();

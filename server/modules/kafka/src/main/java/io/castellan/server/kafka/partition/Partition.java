@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.partition;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.RecordBatch;
@@ -72,6 +74,8 @@ public final class Partition {
   private final ReplicaDataLossHandler dataLossHandler;
   private final @Nullable DamageChecker damageChecker;
   private final InDoubtGuard inDoubt;
+  private final CompactionGuard compactionGuard = new CompactionGuard(this);
+  private final HostedPartitionRegistry registry;
   private final DelayedFetchQueue delayedFetches = new DelayedFetchQueue();
   private final DelayedDeleteRecords delayedDeleteRecords = new DelayedDeleteRecords(this);
   private final PartitionHandle handle;
@@ -102,8 +106,13 @@ public final class Partition {
   /** The replica's work in tiered storage, or null if its topic has never been tiered. */
   private @Nullable RemoteLog remote;
 
-  /** The state in which this replica leads once {@link RemoteLog#prepareToLead} has completed. */
+  /**
+   * The state in which this replica leads after its {@link #recovery} and {@link
+   * RemoteLog#prepareToLead}.
+   */
   private @Nullable LeaderAndIsrPartitionState awaitedState;
+
+  private volatile @Nullable UncleanRecovery recovery;
 
   /** Whether {@link #config} is the topic's config rather than the broker defaults. */
   private boolean configured;
@@ -146,10 +155,13 @@ public final class Partition {
     this.logDirectory = directory.path();
     this.diskSpace = logManager.diskSpace(directory);
     this.context = context;
+    this.registry = registry;
     this.topicStats = registry.topicStats();
     this.inDoubt = new InDoubtGuard(this, registry, partitionLog.lostTailOffset());
     this.delayedProduces = new DelayedProduceQueue(executor);
     this.handle = new PartitionHandle(this);
+    dataLossHandler.setTailInDoubt(
+        directory.mayHaveLostRecords() || partitionLog.lostTailOffset() >= 0);
   }
 
   public TopicPartition topicPartition() {
@@ -183,6 +195,15 @@ public final class Partition {
 
   PartitionHandle handle() {
     return handle;
+  }
+
+  CompactionGuard compactionGuard() {
+    return compactionGuard;
+  }
+
+  /** Returns what this replica must finish before it leads, or null. Thread-safe. */
+  @Nullable UncleanRecovery recovery() {
+    return recovery;
   }
 
   InDoubtGuard inDoubt() {
@@ -355,9 +376,51 @@ public final class Partition {
     commitAppends();
     onConfig(config);
     awaitedState = null;
-    if (!awaitsRemoteLog(partitionState)) {
+    if (!awaitsRecovery(partitionState) && !awaitsRemoteLog(partitionState)) {
       takeRole(partitionState);
     }
+  }
+
+  /**
+   * Returns true if the partition has no leader until its log has been compared with the
+   * followers'.
+   */
+  private boolean awaitsRecovery(LeaderAndIsrPartitionState state) {
+    LogEndLookup logEnds = context.logEnds();
+    if (state.isNew() || state.replicas().size() == 1) {
+      dataLossHandler.setTailInDoubt(false);
+    }
+    if (logEnds == null || state.leader() != brokerId || !dataLossHandler.isTailInDoubt()) {
+      recovery = null;
+      return false;
+    }
+    UncleanRecovery started = new UncleanRecovery(this, logEnds, state, recovery);
+    recovery = started;
+    postpone(state);
+    started.start();
+    return true;
+  }
+
+  /** Ends the {@link #recovery}, and returns false if the log has failed meanwhile. */
+  boolean leadAfterRecovery() {
+    LeaderAndIsrPartitionState state = requireNonNull(awaitedState);
+    stopFollowing();
+    runMaintenance(
+        recovered -> {
+          if (dataLossHandler.prepareForRole(state)) {
+            dataLossHandler.setTailInDoubt(false);
+            inDoubt.onRecovered();
+            applyLeaderAndIsr(state, config);
+            registry.put(handle, state.topicId());
+          }
+        });
+    return recovery == null;
+  }
+
+  private void postpone(LeaderAndIsrPartitionState state) {
+    onStop();
+    role = PartitionRole.of(state, brokerId).withoutLeader();
+    awaitedState = state;
   }
 
   /**
@@ -375,9 +438,7 @@ public final class Partition {
     if (prepared == null) {
       return false;
     }
-    onStop();
-    role = PartitionRole.of(state, brokerId).withoutLeader();
-    awaitedState = state;
+    postpone(state);
     prepared.thenAcceptAsync(
         change -> {
           LeaderAndIsrPartitionState awaited = awaitedState;
@@ -471,11 +532,18 @@ public final class Partition {
     stopLeading();
     stopFollowing();
     if (partitionState.leader() >= 0) {
-      FollowerPartitionReplicator started =
-          new FollowerPartitionReplicator(this, partitionState, context);
-      replicator = started;
-      context.fetchers().addPartition(new FollowerHandle(this, started));
+      fetchFrom(partitionState.leader(), partitionState.leaderEpoch());
     }
+  }
+
+  /** Replicates from the leader or, during a {@link #recovery}, from a follower. */
+  FollowerPartitionReplicator fetchFrom(int broker, int leaderEpoch) {
+    stopFollowing();
+    FollowerPartitionReplicator started =
+        new FollowerPartitionReplicator(this, broker, leaderEpoch, context);
+    replicator = started;
+    context.fetchers().addPartition(new FollowerHandle(this, started));
+    return started;
   }
 
   private void stopLeading() {

@@ -14,6 +14,7 @@ import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
+import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.ElectableLog;
 import io.netty.buffer.ByteBuf;
@@ -74,6 +75,24 @@ public final class PartitionHandle implements FetchablePartition {
   public boolean mayHaveLostTail() {
     return role().isr().size() == 1
         && view().logEndOffset() == partition.inDoubt().lostTailOffset();
+  }
+
+  /** Returns the epoch of the last record, or -1, and the log end offset. */
+  public LeaderEpochEndOffset logEnd() {
+    LogView view = view();
+    long end = view.logEndOffset();
+    return new LeaderEpochEndOffset(
+        view.leaderEpochForOffset(Math.max(view.logStartOffset(), end - 1)), end);
+  }
+
+  /** Runs a task now or, if this elected leader is still completing its log, once it serves. */
+  public void whenRecovered(Runnable task) {
+    UncleanRecovery recovery = partition.recovery();
+    if (recovery == null) {
+      task.run();
+    } else {
+      var unused = recovery.completed().thenRun(task);
+    }
   }
 
   /** Returns the topic id, or null if the topic has none. */
@@ -378,13 +397,12 @@ public final class PartitionHandle implements FetchablePartition {
           if (role.leader() >= 0 || partition.isOffline()) {
             throw new IllegalStateException("the replica has a leader, or is offline");
           }
-          LogView view = view();
-          long end = view.logEndOffset();
+          LeaderEpochEndOffset end = logEnd();
           return new ElectableLog.Tail(
               role.leaderEpoch(),
-              view.leaderEpochForOffset(Math.max(view.logStartOffset(), end - 1)),
-              end,
-              view.highWatermark(),
+              end.epoch(),
+              end.endOffset(),
+              view().highWatermark(),
               ReplicaFlag.INTACT.isSet(partition.log().directory()));
         },
         partition.executor()::executeOnLaneThread);

@@ -58,6 +58,11 @@ public record PartitionRole(
     return error == ErrorCode.NOT_LEADER_OR_FOLLOWER && leader >= 0;
   }
 
+  /** Returns true if a request is from this follower's leader, in its {@link UncleanRecovery}. */
+  public boolean follows(int replicaId, int currentLeaderEpoch) {
+    return isFollower() && leader == replicaId && leaderEpoch == currentLeaderEpoch;
+  }
+
   /** Returns a copy with a new ISR and partition epoch. */
   PartitionRole withIsr(List<Integer> newIsr, int newPartitionEpoch) {
     return new PartitionRole(

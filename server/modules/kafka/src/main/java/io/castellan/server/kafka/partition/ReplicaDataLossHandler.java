@@ -35,6 +35,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   private volatile long firstLostOffset = NONE_LOST;
   private boolean reporting;
   private boolean caughtUp;
+  private boolean tailInDoubt;
 
   /** The directory that is known to have {@link ReplicaFlag#INTACT}. */
   private volatile @Nullable Path markedIntact;
@@ -95,6 +96,15 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
       partition.markOffline();
       partition.executor().execute(this::startReporting);
     }
+  }
+
+  /** Returns whether a crash may have cut off records that another replica still has. */
+  boolean isTailInDoubt() {
+    return tailInDoubt;
+  }
+
+  void setTailInDoubt(boolean inDoubt) {
+    tailInDoubt = inDoubt;
   }
 
   /** Notes whether a fetch has reached the leader's high watermark. */

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param fetchers fetch from leaders for follower partitions
  * @param stats the replication metrics
  * @param remoteLogs null if the broker has no tiered storage
+ * @param logEnds null if a leader serves without an {@link UncleanRecovery}
  */
 public record ReplicationContext(
     long maxLagMs,
@@ -20,14 +21,15 @@ public record ReplicationContext(
     IsrChangeSubmitter isrChangeSubmitter,
     ReplicaFetcherService fetchers,
     PartitionReplicationStats stats,
-    @Nullable RemoteLogService remoteLogs) {
-  /** Creates the context of a broker without tiered storage. */
+    @Nullable RemoteLogService remoteLogs,
+    @Nullable LogEndLookup logEnds) {
+  /** Creates the context of a broker without tiered storage and unclean recovery. */
   public ReplicationContext(
       long maxLagMs,
       IsrEligibilityChecker isrEligibility,
       IsrChangeSubmitter isrChangeSubmitter,
       ReplicaFetcherService fetchers,
       PartitionReplicationStats stats) {
-    this(maxLagMs, isrEligibility, isrChangeSubmitter, fetchers, stats, null);
+    this(maxLagMs, isrEligibility, isrChangeSubmitter, fetchers, stats, null, null);
   }
 }

@@ -128,7 +128,10 @@ final class FetchRequestLogReader {
   private PartitionFetchResult read(String topic, FetchRequestPartition target) {
     Fetch.Request.Partition requested = target.request();
     LocalPartitionLookup.Result found =
-        partitions.findReadable(topic, requested.partition(), params.allowsFollower());
+        replica == null
+            ? partitions.findReadable(topic, requested.partition(), params.allowsFollower())
+            : partitions.findForReplica(
+                topic, requested.partition(), replica.brokerId(), requested.currentLeaderEpoch());
     PartitionHandle partition = found.partition();
     if (partition == null) {
       return PartitionFetchResult.failed(topic, target, found.error());
@@ -141,7 +144,10 @@ final class FetchRequestLogReader {
     if (replica != null && !role.replicas().contains(replica.brokerId())) {
       return PartitionFetchResult.failed(topic, target, replica.notReplicaError(requested));
     }
-    if (replica != null && replica.brokerId() == role.leader() && LogCluster.isPrivate(topic)) {
+    if (replica != null
+        && role.isLeader()
+        && replica.brokerId() == role.leader()
+        && LogCluster.isPrivate(topic)) {
       // A leader does not follow itself, so this is a client.
       return PartitionFetchResult.failed(topic, target, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     }

@@ -140,7 +140,13 @@ public final class ListOffsetsHandler
           continue;
         }
         LocalPartitionLookup.Result found =
-            partitions.findReadable(topic.name(), requested.partitionIndex(), allowsFollower);
+            request.replicaId() < 0
+                ? partitions.findReadable(topic.name(), requested.partitionIndex(), allowsFollower)
+                : partitions.findForReplica(
+                    topic.name(),
+                    requested.partitionIndex(),
+                    request.replicaId(),
+                    requested.currentLeaderEpoch());
         PartitionHandle partition = found.partition();
         if (!OffsetLookup.isSupported(context.version(), requested.timestamp())) {
           partitionResponses.add(errorResult(requested, ErrorCode.UNSUPPORTED_VERSION));
@@ -196,7 +202,8 @@ public final class ListOffsetsHandler
     PartitionRole role = partition.role();
     // The role may have changed while the lookup waited for a disk thread.
     ErrorCode error =
-        role.isFollower() && request.replicaId() == DEBUGGING_REPLICA_ID
+        (role.isFollower() && request.replicaId() == DEBUGGING_REPLICA_ID)
+                || role.follows(request.replicaId(), requested.currentLeaderEpoch())
             ? ErrorCode.NONE
             : role.error();
     error = error == ErrorCode.NONE ? role.checkLeaderEpoch(requested.currentLeaderEpoch()) : error;

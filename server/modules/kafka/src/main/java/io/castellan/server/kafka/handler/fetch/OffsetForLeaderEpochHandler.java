@@ -9,6 +9,7 @@ import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,9 @@ import java.util.List;
  *
  * <p>Versions 0 to 4. Version 1 also returns the epoch that was found. Version 2 adds the client's
  * current leader epoch. An unknown epoch gets -1 for both epoch and offset.
+ *
+ * <p>A follower responds only to its own leader, which asks for the current epoch to learn where
+ * the follower's log ends.
  */
 public final class OffsetForLeaderEpochHandler
     implements KafkaApiHandler<OffsetForLeaderEpoch.Request, OffsetForLeaderEpoch.Response> {
@@ -46,7 +50,7 @@ public final class OffsetForLeaderEpochHandler
       for (OffsetForLeaderEpoch.Request.OffsetForLeaderPartition requested : topic.partitions()) {
         ends.add(
             allowed
-                ? endOffsetForEpoch(topic.topic(), requested)
+                ? endOffsetForEpoch(request.replicaId(), topic.topic(), requested)
                 : new OffsetForLeaderEpoch.Response.EpochEndOffset(
                     ErrorCode.TOPIC_AUTHORIZATION_FAILED.code(), requested.partition(), -1, -1));
       }
@@ -56,8 +60,12 @@ public final class OffsetForLeaderEpochHandler
   }
 
   private OffsetForLeaderEpoch.Response.EpochEndOffset endOffsetForEpoch(
-      String topic, OffsetForLeaderEpoch.Request.OffsetForLeaderPartition requested) {
-    LocalPartitionLookup.Result found = partitions.findLeader(topic, requested.partition());
+      int replicaId,
+      String topic,
+      OffsetForLeaderEpoch.Request.OffsetForLeaderPartition requested) {
+    LocalPartitionLookup.Result found =
+        partitions.findForReplica(
+            topic, requested.partition(), replicaId, requested.currentLeaderEpoch());
     ErrorCode error =
         found.partition() == null
             ? found.error()
@@ -65,6 +73,11 @@ public final class OffsetForLeaderEpochHandler
     if (found.partition() == null || error != ErrorCode.NONE) {
       return new OffsetForLeaderEpoch.Response.EpochEndOffset(
           error.code(), requested.partition(), -1, -1);
+    }
+    if (found.partition().role().follows(replicaId, requested.leaderEpoch())) {
+      LeaderEpochEndOffset last = found.partition().logEnd();
+      return new OffsetForLeaderEpoch.Response.EpochEndOffset(
+          ErrorCode.NONE.code(), requested.partition(), last.epoch(), last.endOffset());
     }
     LeaderEpochFileCache.Entry end =
         found.partition().view().endOffsetForEpoch(requested.leaderEpoch());

@@ -1,0 +1,162 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.logs.LogCluster;
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+
+/**
+ * Protects a follower's log from which records are removed because later ones replace them: by
+ * compaction, or by copying them forward and deleting the start of the log, as AMQP's queues and
+ * the share coordinator do. A prefix of such a log may have neither a record nor its replacement.
+ *
+ * <p>Invariant: an in-sync replica lacks a record only if it has fsynced the replacement. The
+ * cleaner fsyncs what it compacts against. This class covers the other ways: the follower copies a
+ * log that lacks the record already, deletes the start of its log, or truncates the replacement.
+ *
+ * <p>Owned by the partition's lane.
+ */
+final class CompactionGuard {
+  private static final long NONE = -1;
+
+  private final Partition partition;
+
+  /** The offset below which the replacements are that have yet to be fetched and fsynced. */
+  private long neededOffset = NONE;
+
+  /** The leader epoch in which {@link #neededOffset} was the high watermark. */
+  private int neededEpoch;
+
+  CompactionGuard(Partition partition) {
+    this.partition = partition;
+  }
+
+  /** Returns whether a Fetch response with this high watermark may cause an fsync. */
+  boolean mayFlush(long highWatermark) {
+    return neededOffset != NONE || (highWatermark > log().logEndOffset() && replacesRecords());
+  }
+
+  /**
+   * Notes whether appended batches lack records. No leader removes one for a replacement above its
+   * high watermark, so a follower that is in sync never sees that.
+   */
+  void onAppended(ByteBuf batches, long fromOffset, long highWatermark, int leaderEpoch) {
+    if (fromOffset >= highWatermark || !replacesRecords()) {
+      return;
+    }
+    boolean lacksRecords =
+        copiesForward()
+            ? fromOffset > 0 && fromOffset == log().logStartOffset()
+            : countRecords(batches) < log().logEndOffset() - fromOffset;
+    // A crash may have interrupted an earlier copy.
+    if (lacksRecords || partition.dataLossHandler().isTailInDoubt()) {
+      need(highWatermark, leaderEpoch);
+    }
+  }
+
+  /** Returns whether the log may start at an offset, as the leader's does. */
+  boolean prepareToDelete(long offset, long highWatermark, int leaderEpoch) {
+    if (!copiesForward()) {
+      return true;
+    }
+    if (log().recoveryPoint() < log().logEndOffset()) {
+      if (LogCluster.isDense(partition.topicPartition().topic())
+          && log().view().floorIndex(offset) == 0) {
+        return false; // Waiting for a whole segment keeps the fsyncs rare.
+      }
+      try {
+        log().flush();
+      } catch (StorageException e) {
+        // On a full disk, the deletion is the only way out.
+        if (!e.isFull()) {
+          throw e;
+        }
+      }
+    }
+    if (log().logEndOffset() < highWatermark) {
+      need(highWatermark, leaderEpoch);
+    }
+    return true;
+  }
+
+  /** Returns whether replacements that this log needs were lost in an unclean election. */
+  boolean isMissingReplacements(long highWatermark) {
+    return neededOffset != NONE
+        && (log().view().leaderEpochForOffset(neededOffset - 1) > neededEpoch
+            || (log().logEndOffset() >= highWatermark && log().logEndOffset() < neededOffset));
+  }
+
+  /** Fsyncs the replacements once they are all here, and returns whether it did. */
+  boolean flushReplacements(long nowMs) {
+    if (neededOffset == NONE || log().logEndOffset() < neededOffset) {
+      return false;
+    }
+    if (log().config().compact()) {
+      log().roll(nowMs);
+    }
+    log().flush();
+    neededOffset = NONE;
+    return true;
+  }
+
+  /** Returns whether a truncation may remove the replacement of a record before the offset. */
+  boolean losesReplacements(long offset) {
+    if (offset == 0 || offset >= log().logEndOffset()) {
+      return false;
+    }
+    boolean committed = offset < log().highWatermark();
+    boolean crashed = partition.dataLossHandler().isTailInDoubt();
+    if (copiesForward()) {
+      // The high watermark is checkpointed before a compaction, but not before a deletion.
+      return log().logStartOffset() > 0
+          && (committed || (crashed && log().config().flushMessages() > 1));
+    }
+    // Replacements are in closed segments, unless a copy has been interrupted.
+    LogView view = log().view();
+    boolean closed = view.floorIndex(offset) < view.segments().length - 1;
+    return offset < Math.max(view.cleanerOffset(), neededOffset)
+        || (log().config().compact() && committed && (closed || crashed));
+  }
+
+  /** Takes the replica out of the ISR, after which it fetches the whole log again. */
+  void refetch() {
+    neededOffset = NONE;
+    partition.dataLossHandler().onRecordsLost(0);
+  }
+
+  private void need(long highWatermark, int leaderEpoch) {
+    if (highWatermark > neededOffset && !isMissingReplacements(highWatermark)) {
+      neededOffset = highWatermark;
+      neededEpoch = leaderEpoch;
+    }
+  }
+
+  private boolean replacesRecords() {
+    return log().config().compact() || copiesForward();
+  }
+
+  private boolean copiesForward() {
+    String topic = partition.topicPartition().topic();
+    return LogCluster.isDense(topic) || topic.equals("__share_group_state");
+  }
+
+  private static long countRecords(ByteBuf batches) {
+    long count = 0;
+    try {
+      for (Records records = new Records().wrap(batches); records.next(); ) {
+        count += records.magic() < RecordBatch.MAGIC ? 1 : records.batch().recordsCount();
+      }
+    } catch (InvalidRecordException e) {
+      throw new IllegalStateException("An appended batch is invalid", e);
+    }
+    return count;
+  }
+
+  private PartitionLog log() {
+    return partition.log();
+  }
+}

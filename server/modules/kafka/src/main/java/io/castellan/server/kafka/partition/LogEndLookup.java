@@ -1,0 +1,16 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
+import java.util.concurrent.CompletableFuture;
+
+/** Asks followers where their logs end, for an {@link UncleanRecovery}. Thread-safe. */
+public interface LogEndLookup {
+
+  /** Returns {@code castellan.unclean.recovery.timeout.ms}. */
+  long timeoutMs();
+
+  /** Fails unless the broker follows this one in that epoch, and so takes records from no other. */
+  CompletableFuture<LeaderEpochEndOffset> logEnd(
+      int broker, TopicPartition partition, int leaderEpoch);
+}

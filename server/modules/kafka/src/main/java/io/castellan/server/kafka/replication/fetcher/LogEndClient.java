@@ -1,0 +1,64 @@
+package io.castellan.server.kafka.replication.fetcher;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch.Request.OffsetForLeaderPartition;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch.Request.OffsetForLeaderTopic;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.partition.LogEndLookup;
+import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.KafkaCall;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks up followers' log ends with OffsetForLeaderEpoch. Apache Kafka refuses that as it does any
+ * request for a partition that it does not lead.
+ */
+public final class LogEndClient implements LogEndLookup {
+  private static final int FIRST_WITH_REPLICA_ID = 3;
+
+  private final int brokerId;
+  private final long timeoutMs;
+  private final IntFunction<@Nullable BrokerClient> clients;
+
+  /** Takes a function that returns the connection to a broker, or null while that is down. */
+  public LogEndClient(int brokerId, long timeoutMs, IntFunction<@Nullable BrokerClient> clients) {
+    this.brokerId = brokerId;
+    this.timeoutMs = timeoutMs;
+    this.clients = clients;
+  }
+
+  @Override
+  public long timeoutMs() {
+    return timeoutMs;
+  }
+
+  @Override
+  public CompletableFuture<LeaderEpochEndOffset> logEnd(
+      int broker, TopicPartition partition, int leaderEpoch) {
+    BrokerClient client = clients.apply(broker);
+    if (client == null) {
+      return CompletableFuture.failedFuture(new IOException("Broker " + broker + " is down"));
+    }
+    var wanted = new OffsetForLeaderPartition(partition.partition(), leaderEpoch, leaderEpoch);
+    var request =
+        new OffsetForLeaderEpoch.Request(
+            brokerId, List.of(new OffsetForLeaderTopic(partition.topic(), List.of(wanted))));
+    return client
+        .send(
+            KafkaCall.of(request, OffsetForLeaderEpoch.Response.class).since(FIRST_WITH_REPLICA_ID))
+        .thenApply(response -> response.topics().get(0).partitions().get(0))
+        .thenCompose(
+            end ->
+                end.errorCode() == ErrorCode.NONE.code()
+                    ? CompletableFuture.completedFuture(
+                        new LeaderEpochEndOffset(end.leaderEpoch(), end.endOffset()))
+                    : CompletableFuture.failedFuture(
+                        new IOException(ErrorCode.forCode(end.errorCode()).name())));
+  }
+}
