@@ -154,8 +154,10 @@ final class Machine {
   void cutPower() throws InterruptedException, IOException {
     kill();
     for (Volume volume : volumes) {
-      if (HostCrashDetector.exists(volume.path())) {
-        Files.writeString(volume.path().resolve(HostCrashDetector.FILE), "an earlier boot");
+      for (Path logs : List.of(volume.path(), volume.path().resolve("castellan/logs"))) {
+        if (HostCrashDetector.exists(logs)) {
+          Files.writeString(logs.resolve(HostCrashDetector.FILE), "an earlier boot");
+        }
       }
     }
   }

@@ -190,6 +190,11 @@ final class QueueWorkload implements Workload {
   }
 
   @Override
+  public boolean isFsynced(String place) {
+    return place.startsWith("quorum") || place.equals("definitions");
+  }
+
+  @Override
   public boolean needsOnlyMajority() {
     return nodes.size() > 2;
   }

@@ -180,7 +180,7 @@ final class TopicWorkload implements Workload {
     return Admin.create(clientConfig());
   }
 
-  private KafkaProducer<String, String> producer() {
+  KafkaProducer<String, String> producer() {
     Map<String, Object> config = clientConfig();
     config.put("linger.ms", 0);
     config.put("max.block.ms", TIMEOUT_MS);
@@ -188,7 +188,7 @@ final class TopicWorkload implements Workload {
     return new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
   }
 
-  private Map<String, Object> clientConfig() {
+  Map<String, Object> clientConfig() {
     Map<String, Object> config = new HashMap<>();
     config.put(
         "bootstrap.servers",

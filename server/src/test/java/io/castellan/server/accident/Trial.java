@@ -173,6 +173,17 @@ final class Trial {
     lossAccepted = true;
   }
 
+  /** Writes off what a power cut has left on no disk, unless it was promised an fsync. */
+  void writeOffUnsynced() throws IOException {
+    Map<String, String> promised = ledger.acknowledged();
+    Set<String> onDisk = valuesOnDisk();
+    promised
+        .entrySet()
+        .removeIf(
+            write -> !onDisk.contains(write.getKey()) && !workload.isFsynced(write.getValue()));
+    ledger.retain(promised.keySet());
+  }
+
   /** Expects that all machines run, take writes, and serve every value in its place. */
   void expectServed() throws InterruptedException {
     awaitWritable();

@@ -28,6 +28,11 @@ interface Workload {
     return false;
   }
 
+  /** Returns whether a write to a place is acknowledged only after an fsync. */
+  default boolean isFsynced(String place) {
+    return false;
+  }
+
   /** Does what the manual asks for when a backup is restored for good. */
   default void onRestored() {}
 }

@@ -59,6 +59,11 @@ final class ZnodeWorkload implements Workload {
   }
 
   @Override
+  public boolean isFsynced(String place) {
+    return true;
+  }
+
+  @Override
   public void checkInSync() throws Exception {
     read();
   }
