@@ -24,6 +24,7 @@ import io.castellan.server.kafka.log.segment.OpenSegmentCache;
 import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
 import io.castellan.server.kafka.log.segment.RecordTimestampAndOffset;
 import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
+import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Files;
@@ -917,6 +918,10 @@ public final class PartitionLog {
       finishTruncation();
     } finally {
       publish();
+    }
+    if (!removed.isEmpty()) {
+      // A power cut must not bring them back beside the records that get their offsets.
+      DurableFileOps.fsyncDirectory(directory);
     }
     epochs.writeIfDirty();
   }

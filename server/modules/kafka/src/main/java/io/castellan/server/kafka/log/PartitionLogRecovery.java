@@ -14,6 +14,7 @@ import io.castellan.server.kafka.log.segment.SegmentIndexes;
 import io.castellan.server.kafka.log.segment.SegmentTimestampSearch;
 import io.castellan.server.kafka.log.segment.SegmentTornWriteDetector;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -769,6 +770,10 @@ public final class PartitionLogRecovery {
           segment.sizeInBytes());
       segment.deleteFiles();
       segment.release();
+    }
+    if (!removed.isEmpty()) {
+      // Another power cut must not bring them back beside the records that get their offsets.
+      DurableFileOps.fsyncDirectory(directory);
     }
     removed.clear();
   }

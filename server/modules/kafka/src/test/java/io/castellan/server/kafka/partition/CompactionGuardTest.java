@@ -29,6 +29,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class CompactionGuardTest {
   private static final Map<String, String> COMPACT = Map.of("cleanup.policy", "compact");
+
+  /** In this history, recovery deletes a segment that the next cut could bring back. */
+  private static final int FIRST_SEED = 13;
+
   private static final int SEEDS = Integer.getInteger("castellan.seeds", 2);
 
   @TempDir Path root;
@@ -108,7 +112,7 @@ class CompactionGuardTest {
   @ValueSource(strings = {"table", "__amqp_classic", "__share_group_state"})
   void randomHistoriesKeepTheInvariants(String topic) throws Exception {
     boolean compacts = topic.equals("table");
-    for (int seed = 0; seed < SEEDS; seed++) {
+    for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try (ReplicaTrio trio =
           new ReplicaTrio(
               root,
