@@ -264,7 +264,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     if (recovery == null
         && (logEndOffset() == highWatermark
             || (logEndOffset() > highWatermark && latestEpoch() == leaderEpoch))) {
-      partition.dataLossHandler().setTailInDoubt(false);
+      partition.dataLossHandler().onTailVerified();
     }
     if (failed) {
       failed = false;

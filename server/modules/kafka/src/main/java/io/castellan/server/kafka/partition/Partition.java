@@ -160,8 +160,7 @@ public final class Partition {
     this.inDoubt = new InDoubtGuard(this, registry, partitionLog.lostTailOffset());
     this.delayedProduces = new DelayedProduceQueue(executor);
     this.handle = new PartitionHandle(this);
-    dataLossHandler.setTailInDoubt(
-        directory.mayHaveLostRecords() || partitionLog.lostTailOffset() >= 0);
+    dataLossHandler.onOpened(directory);
   }
 
   public TopicPartition topicPartition() {
@@ -388,7 +387,7 @@ public final class Partition {
   private boolean awaitsRecovery(LeaderAndIsrPartitionState state) {
     LogEndLookup logEnds = context.logEnds();
     if (state.isNew() || state.replicas().size() == 1) {
-      dataLossHandler.setTailInDoubt(false);
+      dataLossHandler.onTailVerified();
     }
     if (logEnds == null || state.leader() != brokerId || !dataLossHandler.isTailInDoubt()) {
       recovery = null;
@@ -408,7 +407,7 @@ public final class Partition {
     runMaintenance(
         recovered -> {
           if (dataLossHandler.prepareForRole(state)) {
-            dataLossHandler.setTailInDoubt(false);
+            dataLossHandler.onTailVerified();
             inDoubt.onRecovered();
             applyLeaderAndIsr(state, config);
             registry.put(handle, state.topicId());

@@ -103,8 +103,23 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
     return tailInDoubt;
   }
 
-  void setTailInDoubt(boolean inDoubt) {
-    tailInDoubt = inDoubt;
+  /**
+   * Doubts the end of a log that has just been opened, if this start or an earlier one followed a
+   * loss.
+   */
+  void onOpened(LogDirectory opened) {
+    tailInDoubt =
+        opened.mayHaveLostRecords()
+            || partition.log().lostTailOffset() >= 0
+            || opened.state().isTailInDoubt(partition.topicPartition());
+    opened.state().setTailInDoubt(partition.topicPartition(), tailInDoubt);
+  }
+
+  void onTailVerified() {
+    if (tailInDoubt) {
+      tailInDoubt = false;
+      partition.storage().directory().state().setTailInDoubt(partition.topicPartition(), false);
+    }
   }
 
   /** Notes whether a fetch has reached the leader's high watermark. */

@@ -101,6 +101,19 @@ class UncleanRecoveryTest {
   }
 
   @Test
+  void restartBeforeTheElectionDoesNotHideThePowerCut() throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.cutPower(0, 1, 2);
+      trio.get(0).broker().directories.clearDataLossFlag(directory -> Runnable::run);
+      trio.get(0).stop();
+      trio.get(0).start();
+      trio.elect(0);
+      assertEquals(ALL, trio.leader().table());
+      Await.strictly(trio.leader().broker().directories.online().get(0).state()::isSettled);
+    }
+  }
+
+  @Test
   void singleReplicaServesAtOnce() throws Exception {
     try (ReplicaTrio trio = staggered()) {
       trio.cutPower(0);

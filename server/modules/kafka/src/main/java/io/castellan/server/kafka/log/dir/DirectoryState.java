@@ -43,6 +43,7 @@ public final class DirectoryState {
   private static final String ACCEPT_FILE = "castellan.accept-loss";
   private static final String LOST = "lost.";
   private static final String LOST_UNKNOWN = "lost-unknown";
+  private static final String IN_DOUBT = "tail-in-doubt.";
   private static final String REFUSED = "refused.";
   private static final String ACCEPTED = "accepted.";
 
@@ -192,9 +193,24 @@ public final class DirectoryState {
     return hasGivenUp.getAndSet(false);
   }
 
-  /** Returns whether no log is lost, and nothing is left to write or to report. */
+  /**
+   * Returns whether a log may have lost its end, and has not been compared with another replica's
+   * since.
+   */
+  public boolean isTailInDoubt(TopicPartition partition) {
+    return file.has(IN_DOUBT + partition);
+  }
+
+  public void setTailInDoubt(TopicPartition partition, boolean inDoubt) {
+    file.set(IN_DOUBT + partition, inDoubt ? "true" : null);
+  }
+
+  /** Returns whether no log is lost or in doubt, and nothing is left to write or to report. */
   public boolean isSettled() {
-    return lostLogs().isEmpty() && !file.isChanged() && !hasGivenUp.get();
+    return lostLogs().isEmpty()
+        && file.section(IN_DOUBT).isEmpty()
+        && !file.isChanged()
+        && !hasGivenUp.get();
   }
 
   /** Asks the broker to go on without what this directory has recorded as lost or at stake. */
@@ -214,6 +230,9 @@ public final class DirectoryState {
   /** Takes the operator's acceptance, and writes the changes. Returns false if it cannot yet. */
   public synchronized boolean sync() {
     readAcceptance();
+    file.section(IN_DOUBT).keySet().stream()
+        .filter(log -> Files.notExists(directory.resolve(log)))
+        .forEach(log -> file.set(IN_DOUBT + log, null));
     try {
       boolean changed = file.isChanged() || failing;
       file.save();

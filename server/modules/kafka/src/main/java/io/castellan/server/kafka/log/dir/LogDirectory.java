@@ -227,6 +227,9 @@ public final class LogDirectory implements AutoCloseable {
    * host's current boot id so that the next startup does not set the flag again.
    */
   public void clearDataLossFlag() {
+    if (possibleDataLoss) {
+      state.sync(); // From now on, only that file tells which logs may lack their end.
+    }
     boolean marked =
         HostCrashDetector.write(
             path, checkpoints.unopenedLogs().stream().map(this::directoryOf).toList());
