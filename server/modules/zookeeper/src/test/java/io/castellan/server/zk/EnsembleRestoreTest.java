@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.zk.store.ZkDataDirLayout;
+import io.castellan.testing.FreePorts;
 import io.castellan.testing.RealTimers;
 import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -14,12 +16,16 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The procedures of ZooKeeper's "Snapshot and Restore Guide". */
 @Tag("slow")
@@ -110,6 +116,37 @@ class EnsembleRestoreTest {
     }
   }
 
+  /** Among new servers, the lowest id never leads. */
+  @ParameterizedTest
+  @CsvSource({"2, 2, true", "3, 1, false"})
+  void mixedEnsembleIsRestoredWholeUnlessApacheLeads(int servers, int castellan, boolean restored)
+      throws Exception {
+    try (ZkVolumeSite site = new ZkVolumeSite(directory, servers, id -> id != castellan)) {
+      String port = Integer.toString(FreePorts.free());
+      URI commands = URI.create("http://127.0.0.1:" + port + "/commands/");
+      site.castellanKeys.putAll(
+          Map.of(
+              "admin.enableServer",
+              "true",
+              "admin.serverAddress",
+              "127.0.0.1",
+              "admin.serverPort",
+              port));
+      site.start();
+      site.write("kept");
+      Set<String> before = site.verify();
+      byte[] snapshot = snapshot(commands.resolve("snapshot"));
+      site.write("mistake");
+      Set<String> after = site.verify();
+
+      assertEquals(
+          restored ? 200 : 500, restore(commands.resolve("restore"), snapshot).get().statusCode());
+      site.owed.clear();
+      site.start();
+      assertEquals(restored ? before : after, site.verify());
+    }
+  }
+
   private TestEnsemble ensemble(String name, int voters, int observers) throws IOException {
     return new TestEnsemble(directory.resolve(name), voters, observers)
         .withSeparateLogs()
@@ -122,24 +159,28 @@ class EnsembleRestoreTest {
     ensemble.startAll();
     ensemble.awaitLeader();
     ensemble.create(1, "/kept");
-    byte[] snapshot =
-        HTTP.send(request(ensemble, 1, "snapshot").build(), BodyHandlers.ofByteArray()).body();
+    byte[] snapshot = snapshot(ensemble.adminUri(1, "snapshot"));
     ensemble.create(1, "/mistake");
     return snapshot;
   }
 
   private static CompletableFuture<HttpResponse<String>> restore(
       TestEnsemble ensemble, long id, byte[] snapshot) {
+    return restore(ensemble.adminUri(id, "restore"), snapshot);
+  }
+
+  private static CompletableFuture<HttpResponse<String>> restore(URI uri, byte[] snapshot) {
     return HTTP.sendAsync(
-        request(ensemble, id, "restore")
-            .POST(HttpRequest.BodyPublishers.ofByteArray(snapshot))
-            .build(),
+        request(uri).POST(HttpRequest.BodyPublishers.ofByteArray(snapshot)).build(),
         BodyHandlers.ofString());
   }
 
-  private static HttpRequest.Builder request(TestEnsemble ensemble, long id, String command) {
-    return HttpRequest.newBuilder(ensemble.adminUri(id, command))
-        .header("Authorization", "digest root:secret");
+  private static byte[] snapshot(URI uri) throws Exception {
+    return HTTP.send(request(uri).build(), BodyHandlers.ofByteArray()).body();
+  }
+
+  private static HttpRequest.Builder request(URI uri) {
+    return HttpRequest.newBuilder(uri).header("Authorization", "digest root:secret");
   }
 
   private static void assertRestored(CompletableFuture<HttpResponse<String>> response) {

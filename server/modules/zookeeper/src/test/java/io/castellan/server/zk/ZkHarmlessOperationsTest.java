@@ -67,21 +67,21 @@ class ZkHarmlessOperationsTest {
   @MethodSource("table")
   void castellanStartsAndLosesNothing(String name, int servers, Operation operation)
       throws Exception {
-    run(new ZkVolumeSite(directory, servers, false), operation);
+    run(new ZkVolumeSite(directory, servers, id -> false), operation);
   }
 
   @ParameterizedTest(name = "{0}, {1} servers")
   @MethodSource("table")
   @FullMatrix
   void apacheStartsAndLosesNothing(String name, int servers, Operation operation) throws Exception {
-    run(new ZkVolumeSite(directory, servers, true), operation);
+    run(new ZkVolumeSite(directory, servers, id -> true), operation);
   }
 
   /** The epoch files are then older than the log. */
   @Test
   void castellanAlsoSurvivesAnElectionBetweenTheCopies() throws Exception {
     run(
-        new ZkVolumeSite(directory, 3, false),
+        new ZkVolumeSite(directory, 3, id -> false),
         site -> {
           backUp(site, DATA);
           site.stop(site.ids);
@@ -90,6 +90,11 @@ class ZkHarmlessOperationsTest {
           backUp(site, LOG);
           restore(site, ALL);
         });
+  }
+
+  @Test
+  void memberWithoutItsLogHealsFromApacheServers() throws Exception {
+    run(new ZkVolumeSite(directory, 3, id -> id > 1), ZkHarmlessOperationsTest::killWithoutLog);
   }
 
   private static void run(ZkVolumeSite site, Operation operation) throws Exception {

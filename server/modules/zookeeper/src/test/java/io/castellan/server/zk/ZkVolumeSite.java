@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
@@ -34,10 +35,11 @@ final class ZkVolumeSite implements AutoCloseable {
 
   final List<Integer> ids;
   final Set<String> owed = new TreeSet<>();
+  final Map<String, String> castellanKeys = new HashMap<>();
   String logVolume = LOG;
 
   private final Path root;
-  private final boolean apache;
+  private final IntPredicate isApache;
   private final List<Integer> ports;
   private final Map<String, String> shared =
       new HashMap<>(
@@ -59,9 +61,9 @@ final class ZkVolumeSite implements AutoCloseable {
   private final Map<Integer, Closer> running = new HashMap<>();
   private int writes;
 
-  ZkVolumeSite(Path root, int servers, boolean apache) {
+  ZkVolumeSite(Path root, int servers, IntPredicate isApache) {
     this.root = root;
-    this.apache = apache;
+    this.isApache = isApache;
     ids = IntStream.rangeClosed(1, servers).boxed().toList();
     ports = ids.stream().map(id -> FreePorts.free()).toList();
     if (servers > 1) {
@@ -92,7 +94,7 @@ final class ZkVolumeSite implements AutoCloseable {
     config.put("dataDir", data.toString());
     config.put("dataLogDir", root.resolve(logVolume + id).toString());
     config.put("clientPort", ports.get(id - 1).toString());
-    if (apache) {
+    if (isApache.test(id)) {
       Properties properties = new Properties();
       properties.putAll(config);
       resources
@@ -104,6 +106,7 @@ final class ZkVolumeSite implements AutoCloseable {
                   .build())
           .start();
     } else {
+      config.putAll(castellanKeys);
       NettyTransport transport = resources.add(NettyTransport.open("test-io-" + id, 1));
       resources.add(
           ZooKeeperServer.start(
@@ -131,17 +134,18 @@ final class ZkVolumeSite implements AutoCloseable {
     client.close();
   }
 
-  /** Checks that all servers have the same znodes, and those owed among them. */
-  void verify() throws Exception {
-    Set<String> first = null;
+  /** Checks that all servers have the same znodes, and those owed among them. Returns them. */
+  Set<String> verify() throws Exception {
+    Set<String> first = Set.of();
     for (int port : ports) {
       ZooKeeper client = connect(port);
       Set<String> names = new TreeSet<>(client.getChildren("/", false));
       client.close();
-      first = first == null ? names : first;
+      first = first.isEmpty() ? names : first;
       assertEquals(first, names);
       assertEquals(List.of(), owed.stream().filter(name -> !names.contains(name)).toList());
     }
+    return first;
   }
 
   private static ZooKeeper connect(int port) throws IOException {
