@@ -5,6 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.amqpnode.RabbitWording;
 import io.castellan.server.fault.Fault;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -17,6 +23,17 @@ class FaultWordingTest {
   void rabbitWordingNamesNoToolOrKeyOfApache(Fault fault) {
     assertTrue(fault.text(FACTS).endsWith(" fault=" + fault));
     RabbitRemedies.checkWording(RabbitWording.template(fault).formatted(FACTS));
+  }
+
+  @Test
+  void manualExplainsEveryCode() throws IOException {
+    String manual =
+        Files.readString(Path.of("../docs/accidents.md"))
+            + Files.readString(Path.of("../docs/troubleshooting.md"));
+    Set<String> words = Set.copyOf(List.of(manual.split("\\W+")));
+    assertEquals(
+        List.of(),
+        Stream.of(Fault.values()).filter(fault -> !words.contains(fault.name())).toList());
   }
 
   @Test
