@@ -6,7 +6,6 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.fault.Fault;
 import io.castellan.server.inspect.InspectCommand;
-import io.castellan.server.logging.Audience;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.logging.Logging;
 import io.castellan.server.logging.config.LogSetup;
@@ -73,7 +72,6 @@ public final class Castellan {
     List<String> args = List.of(arguments);
     try {
       if (args.equals(List.of(RABBITMQ_SERVER))) {
-        Audience.setRabbit(() -> true);
         Fault.useWording(RabbitWording::template);
         if (startAmqpNode(System.getenv()) != null) {
           new CountDownLatch(1).await();

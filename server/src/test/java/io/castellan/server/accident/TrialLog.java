@@ -8,7 +8,6 @@ import ch.qos.logback.core.AppenderBase;
 import io.castellan.server.amqpnode.RabbitWording;
 import io.castellan.server.fault.Fault;
 import io.castellan.server.lifecycle.Closer;
-import io.castellan.server.logging.Audience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,8 +43,6 @@ final class TrialLog {
         };
     appender.start();
     Closer undo = new Closer();
-    Audience.setRabbit(() -> RABBIT.get() != null);
-    undo.<AutoCloseable>add(() -> Audience.setRabbit(() -> false));
     Fault.useWording(
         fault -> RABBIT.get() == null ? fault.template() : RabbitWording.template(fault));
     undo.<AutoCloseable>add(() -> Fault.useWording(Fault::template));
