@@ -54,7 +54,7 @@ public final class TxnLogWitness {
   @Nullable LostLog check(long logEnd) {
     StateFile state = read();
     long snapshot = layout.newestSnapshotZxid();
-    long logged = state.wasDamaged() && !layout.isSplit() ? 0 : StoredZxid.LOGGED.get(state);
+    long logged = (state.wasDamaged() && !layout.isSplit()) ? 0 : StoredZxid.LOGGED.get(state);
     boolean closed = state.has(CLOSED) && !StoredZxid.LOGGED.hasOldFile(state);
     zxid = Math.max(snapshot, logEnd);
     // Whoever has removed the snapshots beside the record has reset or restored this server.
@@ -144,7 +144,7 @@ public final class TxnLogWitness {
 
   private void write(long logged) {
     StateFile state = read();
-    state.set(CLOSED, logged == 0 || open ? null : true);
+    state.set(CLOSED, (logged == 0 || open) ? null : true);
     state.set(SNAPSHOT, logged == 0 ? null : Zxid.hex(Math.max(0, layout.newestSnapshotZxid())));
     state.set(RESYNCING, null);
     state.set(ACCEPTED, null);
