@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Connect;
@@ -12,10 +13,13 @@ import io.castellan.zk.protocol.message.Exists;
 import io.castellan.zk.protocol.quorum.PacketType;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a leader whose writes stall because a follower does not acknowledge proposals. */
+/** Tests a leader whose writes stall because a follower or its own disk does not respond. */
 class StalledQuorumTest {
   private static final int OUTSTANDING_LIMIT = 10;
   private static final int PING_XID = -2;
@@ -48,6 +52,25 @@ class StalledQuorumTest {
           assertEquals(i, idle.receive().header().xid());
         }
       }
+      assertNull(ensemble.failure.get());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  @RealTimers
+  void leaderWhoseLogStallsLeavesUntilItsDiskResponds() throws Exception {
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 0)) {
+      ensemble.startAll();
+      long stalled = ensemble.awaitLeader();
+      try {
+        ensemble.stallLog(stalled, disk);
+        Await.strictly("another leader", () -> !List.of(0L, stalled).contains(ensemble.leader()));
+      } finally {
+        disk.complete(null);
+      }
+      Await.strictly("its return", () -> ensemble.mode(stalled).equals("follower"));
       assertNull(ensemble.failure.get());
     }
   }

@@ -128,4 +128,8 @@ final class AsyncZkTxnLogAppender {
       ensemble.execute(task);
     }
   }
+
+  Lane lane() {
+    return txnlog;
+  }
 }

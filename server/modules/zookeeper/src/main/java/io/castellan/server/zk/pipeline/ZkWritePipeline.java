@@ -340,6 +340,11 @@ public final class ZkWritePipeline {
     logAppender.runAfterFsync(diskTask, next);
   }
 
+  /** Returns the lane that writes the transaction log. */
+  public Lane logLane() {
+    return logAppender.lane();
+  }
+
   /**
    * Returns whether the leader is delaying the proposal of this transaction in order to form a
    * larger batch.

@@ -3,6 +3,7 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.config.ZooRoles;
 import io.castellan.server.fault.Fault;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.LaneWatch;
 import io.castellan.server.logging.StartupProgress;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.storage.StorageException;
@@ -18,6 +19,7 @@ import io.castellan.server.zk.zab.ZabFollowerRole;
 import io.castellan.server.zk.zab.ZabLeaderRole;
 import io.castellan.server.zk.zab.ZabLookingRole;
 import io.castellan.server.zk.zab.ZabObserverRole;
+import io.castellan.server.zk.zab.ZabPhase;
 import io.castellan.server.zk.zab.ZabRole;
 import io.castellan.server.zk.zab.Zxid;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
@@ -247,7 +249,10 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
           () -> becomeLearner(diskState, leader),
           () -> leave("cannot connect to the leader's quorum port"));
     }
-    tick(roleGeneration);
+    tick(
+        roleGeneration,
+        new LaneWatch(
+            pipeline.logLane(), config.timeouts().syncMs() / config.timeouts().heartbeatMs()));
   }
 
   private void becomeLeader(QuorumPeerLogPosition diskState) {
@@ -273,7 +278,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     }
   }
 
-  private void tick(long startGeneration) {
+  private void tick(long startGeneration, LaneWatch txnLog) {
     lane.schedule(
         config.timeouts().heartbeatMs(),
         () -> {
@@ -281,7 +286,12 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
             connections.reportProgress(
                 connection -> pipeline.role().onTransferProgress(connection, nowMs()));
             pipeline.execute(pipeline.role().onTick(nowMs()));
-            tick(startGeneration);
+            if (txnLog.check() && pipeline.role().phase() == ZabPhase.BROADCAST) {
+              // The others commit without this server, whose unwritten transactions would pile up.
+              // Its next election waits for the fsync, so it stays out until the disk responds.
+              leave("the transaction log's disk has not responded within syncLimit");
+            }
+            tick(startGeneration, txnLog);
           }
         });
   }
