@@ -113,6 +113,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
 
     Scope state = resources.add(StateBudget.PROCESS.scope());
     Codecs codecs = Codecs.interpreted();
+    MetadataReserve reserve = resources.add(new MetadataReserve(settings.metadataDir()));
     transport = resources.add(NettyTransport.open("quorum", 1));
     lane = resources.add(new Lane("quorum", LANE_CAPACITY, Clock.SYSTEM, onFailure));
     lane.markBlocking();
@@ -172,6 +173,10 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     // Resources close in reverse order. This entry leaves the quorum while the listeners are open,
     // so that a successor can be elected. The earlier one closes the log if the start fails.
     resources.add(this::leaveQuorum);
+    if (settings.isBroker()) {
+      raft.whenDiskFull(reserve::releaseStep);
+      var unused = loader.caughtUp().thenRunAsync(() -> reserve.keepFilled(lane), lane);
+    }
     raft.start(loader);
     lane.execute(() -> lane.schedule(WAIT_WARNING_MS, this::warnWhileWaiting));
   }

@@ -73,6 +73,7 @@ public final class KafkaRaftClient implements RaftClient {
   private volatile long fullUntilMs;
 
   private long committedWhenFull;
+  private Runnable makeRoom = () -> {};
 
   private KafkaRaftClient(
       RaftConfig config,
@@ -216,6 +217,11 @@ public final class KafkaRaftClient implements RaftClient {
   }
 
   @Override
+  public void whenDiskFull(Runnable action) {
+    makeRoom = action;
+  }
+
+  @Override
   public boolean isDiskFull() {
     return nowMs() < fullUntilMs;
   }
@@ -296,6 +302,9 @@ public final class KafkaRaftClient implements RaftClient {
     fullUntilMs =
         nowMs() + 2L * config.quorum().electionTimeoutMs() + config.quorum().fetchTimeoutMs();
     committedWhenFull = node.committedOffset();
+    if (!storage.isOutOfDescriptors()) {
+      makeRoom.run();
+    }
     if (nowMs() >= nextFullWarningMs) {
       nextFullWarningMs = nowMs() + FULL_WARNING_INTERVAL_MS;
       LOG.warn(

@@ -27,6 +27,9 @@ public interface RaftClient {
   /** Declares {@code kafka.server:type=raft-metrics}. Thread-safe. */
   void declareMetrics(MetricRegistry metrics);
 
+  /** Sets what runs on the lane each time a write finds no space. Call before {@link #start}. */
+  void whenDiskFull(Runnable makeRoom);
+
   /** Joins the quorum and starts to feed the listener. Thread-safe. */
   void start(RaftListener listener);
 
