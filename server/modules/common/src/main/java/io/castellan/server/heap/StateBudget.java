@@ -108,6 +108,11 @@ public final class StateBudget {
     return used() >= limit * FULL_SHARE;
   }
 
+  /** Returns the bytes that can be added without a warning. */
+  public long room() {
+    return Math.max(0, (long) (limit * WARNING_SHARE) - used());
+  }
+
   /** Returns how often this kind of state was refused room. */
   public long refusals(StateKind kind) {
     return usage(kind).refusals.get();

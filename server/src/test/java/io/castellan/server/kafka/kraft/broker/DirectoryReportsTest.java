@@ -42,6 +42,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -118,6 +119,16 @@ class DirectoryReportsTest {
     assertEquals(List.of(home), apply(true, LOST, NO_LEADER, List.of(), List.of(1)));
     assertEquals(List.of(home), apply(true, home, NO_LEADER, List.of(), List.of(1)));
     assertEquals(List.of(), apply(true, home, 1, List.of(1), List.of()));
+  }
+
+  @Test
+  void aReplicaThatWithdrawsIsOfflineOnlyWhileItSharesTheIsr() {
+    Uuid away = DirectoryReporter.WITHDRAWN;
+    reporter.withdraw(Set.of(ID));
+    assertEquals(List.of(), apply(true, home, 1, List.of(1), List.of()));
+    assertEquals(List.of(away), apply(true, home, 1, List.of(1, 2), List.of()));
+    assertEquals(List.of(home), apply(true, away, 2, List.of(2), List.of(1)));
+    assertEquals(List.of(home), apply(true, away, NO_LEADER, List.of(1), List.of()));
   }
 
   @Test

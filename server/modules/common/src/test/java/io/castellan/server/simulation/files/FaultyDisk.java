@@ -2,9 +2,13 @@ package io.castellan.server.simulation.files;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
@@ -71,6 +75,41 @@ public final class FaultyDisk {
    */
   public Path root() {
     return fileSystem.wrap(directory);
+  }
+
+  /** Returns a copy of a config record whose paths below this disk's directory are on this disk. */
+  @SuppressWarnings("unchecked")
+  public <T> T redirect(T value) {
+    Object copy = value;
+    if (value instanceof Path path && path.startsWith(directory)) {
+      copy = fileSystem.wrap(path);
+    } else if (value instanceof List<?> list) {
+      copy = list.stream().map(this::redirect).toList();
+    } else if (value instanceof Map<?, ?> map) {
+      Map<Object, Object> entries = new LinkedHashMap<>();
+      map.forEach((key, entry) -> entries.put(redirect(key), entry));
+      copy = entries;
+    } else if (value instanceof Record record) {
+      copy = redirectComponents(record);
+    }
+    return Objects.equals(copy, value) ? value : (T) copy;
+  }
+
+  private Object redirectComponents(Record record) {
+    List<Class<?>> types = new ArrayList<>();
+    List<Object> values = new ArrayList<>();
+    try {
+      for (RecordComponent component : record.getClass().getRecordComponents()) {
+        types.add(component.getType());
+        values.add(redirect(component.getAccessor().invoke(record)));
+      }
+      return record
+          .getClass()
+          .getConstructor(types.toArray(Class<?>[]::new))
+          .newInstance(values.toArray());
+    } catch (ReflectiveOperationException e) {
+      throw new LinkageError("Cannot copy " + record.getClass(), e);
+    }
   }
 
   /** Returns the journal that records every change made to this simulated disk. */

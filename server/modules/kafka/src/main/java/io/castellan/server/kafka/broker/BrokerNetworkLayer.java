@@ -178,6 +178,11 @@ final class BrokerNetworkLayer implements AutoCloseable {
         listenerSecurity, listeners, lifecycle, advertisedChecker, maintenanceLane);
   }
 
+  /** See {@link StartupGate#setRefusing}. */
+  void refuseClients(boolean refusing) {
+    startupGate.setRefusing(refusing);
+  }
+
   /** Starts to accept connections, so that the controller can reach this broker. */
   void accept() {
     listeners.accept();

@@ -223,6 +223,13 @@ public final class KafkaBroker implements AutoCloseable {
     clusterId = identity.clusterId();
     networkLayer = network;
     dataLayers = data;
+    new Handover(
+            lifecycle(),
+            data.storage,
+            this::faults,
+            id -> logCluster().client(id),
+            network::refuseClients)
+        .start();
     log.info(
         "broker started id={} cluster={} ms={}",
         identity.brokerId(),

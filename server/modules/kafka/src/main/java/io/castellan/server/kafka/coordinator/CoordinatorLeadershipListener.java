@@ -40,6 +40,10 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
       return done;
     }
     int partition = state.topicPartition().partition();
+    if (state.leader() != brokerId) {
+      // The groups must not wait for a log whose disk has stalled.
+      runtime.onResignation(partition, state.leaderEpoch());
+    }
     return done.thenApply(
         error -> {
           if (error == ErrorCode.NONE && state.leader() == brokerId) {

@@ -5,6 +5,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.LocalFault;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
@@ -20,6 +21,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -155,6 +157,15 @@ public interface BrokerLifecycle extends AutoCloseable {
    * recovered. The controller then checks each replica.
    */
   void reportLogDirEvent();
+
+  /**
+   * Has the controller take these replicas out of their ISRs, by reporting them as offline until
+   * that is done. The last member of an ISR is never reported. Each call replaces the last.
+   */
+  void withdraw(Set<TopicPartition> replicas);
+
+  /** Has the controller treat this broker as down, or ends that. */
+  void setFenced(boolean fenced);
 
   /** Returns whether the broker is connected to the store. */
   boolean isConnected();

@@ -16,7 +16,7 @@ final class BrokerStartupRequestQueue {
    * The APIs that are served before the broker is ready: controller requests and the requests that
    * set up a connection.
    */
-  private static final Set<Short> ALLOWED_DURING_STARTUP =
+  static final Set<Short> ALLOWED_DURING_STARTUP =
       Set.copyOf(
           EnumSet.of(
                   ApiKey.LEADER_AND_ISR,

@@ -215,6 +215,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       closeWithReason(rejectionReason);
       return;
     }
+    if (startupGate.refuses(header.apiKey())) {
+      frame.release();
+      closing = true;
+      responses.next().close();
+      return;
+    }
     KafkaApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
     if (served != null && served.serves(header.apiVersion())) {
       dispatch(ctx, served.binding(), served.metrics(), header, frame);

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.network;
 
+import io.castellan.kafka.protocol.ApiKey;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
@@ -9,6 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 public final class StartupGate {
   private final ConcurrentLinkedQueue<Runnable> waiting = new ConcurrentLinkedQueue<>();
   private volatile boolean open;
+  private volatile boolean refusing;
 
   /** Returns a startup gate that lets client requests through from the start. */
   static StartupGate alreadyOpen() {
@@ -19,6 +21,15 @@ public final class StartupGate {
 
   boolean isOpen() {
     return open;
+  }
+
+  /** Sets whether a client's request closes its connection, because the metadata is outdated. */
+  public void setRefusing(boolean refusing) {
+    this.refusing = refusing;
+  }
+
+  boolean refuses(ApiKey api) {
+    return refusing && !BrokerStartupRequestQueue.ALLOWED_DURING_STARTUP.contains(api.id());
   }
 
   /** Starts serving clients and runs the waiting tasks. */

@@ -21,6 +21,9 @@ import io.netty.buffer.ByteBuf;
  * <p>Owned by the partition's lane.
  */
 final class CompactionGuard {
+  /** The leader's high watermark for a follower that is paused, and so does not fetch. */
+  static final long UNKNOWN = -1;
+
   private static final long NONE = -1;
 
   private final Partition partition;
@@ -30,6 +33,8 @@ final class CompactionGuard {
 
   /** The leader epoch in which {@link #neededOffset} was the high watermark. */
   private int neededEpoch;
+
+  private boolean deletedWhilePaused;
 
   CompactionGuard(Partition partition) {
     this.partition = partition;
@@ -53,7 +58,8 @@ final class CompactionGuard {
             ? fromOffset > 0 && fromOffset == log().logStartOffset()
             : countRecords(batches) < log().logEndOffset() - fromOffset;
     // A crash may have interrupted an earlier copy.
-    if (lacksRecords || partition.dataLossHandler().isTailInDoubt()) {
+    if (lacksRecords || deletedWhilePaused || partition.dataLossHandler().isTailInDoubt()) {
+      deletedWhilePaused = false;
       need(highWatermark, leaderEpoch);
     }
   }
@@ -77,6 +83,7 @@ final class CompactionGuard {
         }
       }
     }
+    deletedWhilePaused |= highWatermark == UNKNOWN;
     if (log().logEndOffset() < highWatermark) {
       need(highWatermark, leaderEpoch);
     }

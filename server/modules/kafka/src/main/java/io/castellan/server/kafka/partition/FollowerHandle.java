@@ -126,6 +126,21 @@ public final class FollowerHandle {
         follower -> follower.onOutOfRange(leaderLogStartOffset, leaderLogEndOffset), callback);
   }
 
+  /**
+   * Handles the response to {@link FollowerFetchStateMachine.FetchLogStart}, even on a full disk.
+   */
+  public void onLogStart(long offset, Consumer<NextReplicaFetcherStep> callback) {
+    partition
+        .executor()
+        .executeOnLaneThread(
+            () -> {
+              if (replicator.isCurrent()) {
+                partition.runMaintenance(log -> replicator.onLogStart(offset));
+              }
+              callback.accept(new NextReplicaFetcherStep.BackOff());
+            });
+  }
+
   /** Handles OFFSET_MOVED_TO_TIERED_STORAGE. */
   public void onMovedToTieredStorage(
       long leaderLogStartOffset, Consumer<NextReplicaFetcherStep> callback) {

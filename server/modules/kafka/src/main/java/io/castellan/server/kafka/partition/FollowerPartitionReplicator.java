@@ -30,6 +30,9 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private static final Logger logger = LoggerFactory.getLogger(FollowerPartitionReplicator.class);
   private static final NextReplicaFetcherStep BACK_OFF = new NextReplicaFetcherStep.BackOff();
   private static final NextReplicaFetcherStep STOP = new NextReplicaFetcherStep.Stop();
+  private static final NextReplicaFetcherStep ASK_LOG_START =
+      new NextReplicaFetcherStep.SendRequest(new FollowerFetchStateMachine.FetchLogStart(), -1);
+  private static final long ASK_INTERVAL_MS = 2_000;
 
   private final Partition partition;
   private final int leader;
@@ -54,6 +57,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private long remoteStartOffset;
 
   private boolean hasRestarted;
+  private long nextAskMs = Long.MIN_VALUE;
 
   private volatile long leaderHighWatermark;
   private volatile boolean stopped;
@@ -123,7 +127,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
    * partition. Waiting for space would stall its other partitions too.
    */
   void reportNextAction(NextReplicaFetcherStep next, Consumer<NextReplicaFetcherStep> callback) {
-    if (checkpointsStale) {
+    if (checkpointsStale && !next.equals(ASK_LOG_START)) {
       partition
           .storage()
           .refreshCheckpoints(
@@ -276,6 +280,30 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
       // replica have already seen.
       log().updateHighWatermark(highWatermark);
     }
+    deleteBelow(leaderLogStartOffset, highWatermark);
+    return nextAction();
+  }
+
+  /** A paused replica still deletes what the leader deletes, which may be what frees its disk. */
+  NextReplicaFetcherStep whilePaused() {
+    failed = true;
+    long nowMs = partition.lane().clock().monotonicMs();
+    if (nowMs < nextAskMs) {
+      return BACK_OFF;
+    }
+    nextAskMs = nowMs + ASK_INTERVAL_MS;
+    return ASK_LOG_START;
+  }
+
+  void onLogStart(long leaderLogStartOffset) {
+    deleteBelow(leaderLogStartOffset, CompactionGuard.UNKNOWN);
+    if (stateMachine.next() instanceof FollowerFetchStateMachine.Fetch
+        && stateMachine.onOutOfRange(leaderLogStartOffset, Long.MAX_VALUE)) {
+      nextAction();
+    }
+  }
+
+  private void deleteBelow(long leaderLogStartOffset, long highWatermark) {
     long newLogStartOffset = Math.min(leaderLogStartOffset, highWatermark());
     if (newLogStartOffset > logStartOffset()
         && compaction.prepareToDelete(newLogStartOffset, highWatermark, leaderEpoch)) {
@@ -291,7 +319,6 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
               newLogStartOffset);
       log().advanceLogStartOffset(newLogStartOffset, nowMs());
     }
-    return nextAction();
   }
 
   NextReplicaFetcherStep onDiverging(LeaderEpochEndOffset end) {

@@ -107,7 +107,7 @@ final class IsrManager {
 
   /** Returns the low watermark; see {@link IsrTracker#lowWatermark}. */
   long lowWatermark(long logStartOffset) {
-    return tracker.lowWatermark(logStartOffset);
+    return tracker.lowWatermark(logStartOffset, nowMs());
   }
 
   /**

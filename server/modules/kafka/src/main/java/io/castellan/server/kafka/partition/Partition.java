@@ -102,6 +102,7 @@ public final class Partition {
   private boolean highWatermarkUpdatePending;
 
   private volatile @Nullable LogDirMove move;
+  private volatile boolean paused;
 
   /** The replica's work in tiered storage, or null if its topic has never been tiered. */
   private @Nullable RemoteLog remote;
@@ -620,6 +621,9 @@ public final class Partition {
     if (replicator != follower || isOffline()) {
       return new NextReplicaFetcherStep.Stop();
     }
+    if (paused) {
+      return follower.whilePaused();
+    }
     if (diskSpace.isFull(lane().clock())) {
       return follower.onFailure();
     }
@@ -636,6 +640,20 @@ public final class Partition {
       delayedFetches.onProgress();
     }
     return next;
+  }
+
+  /**
+   * Keeps the replica from fetching, and so out of the ISR, or ends that. One thread may call it,
+   * which need not be the lane.
+   */
+  public void setPaused(boolean pause) {
+    boolean begins = pause && !paused;
+    paused = pause;
+    FollowerPartitionReplicator follower = replicator;
+    if (begins && follower != null) {
+      // An idle partition would stay in its fetch session without taking another step.
+      context.fetchers().addPartition(new FollowerHandle(this, follower));
+    }
   }
 
   /** Records that bytes fetched from the leader were written. */

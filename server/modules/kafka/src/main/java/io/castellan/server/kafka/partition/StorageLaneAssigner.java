@@ -43,7 +43,7 @@ final class StorageLaneAssigner {
         Comparator.comparing(
                 (DirectoryLoad load) -> directories.isOffline(load.storage.directory()))
             .thenComparing(load -> directories.cordoned().contains(load.storage.directory().path()))
-            .thenComparing(load -> load.storage.isStalled())
+            .thenComparing(load -> load.storage.isStalled() || load.storage.fault() != null)
             .thenComparingInt(load -> load.partitions);
     storages.forEach(storage -> loads.put(storage.directory(), new DirectoryLoad(storage)));
     directories.locations().keySet().stream().sorted().forEach(this::place);

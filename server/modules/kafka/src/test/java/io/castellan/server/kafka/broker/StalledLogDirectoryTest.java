@@ -64,7 +64,14 @@ class StalledLogDirectoryTest {
           Admin deleter = cluster.admin();
           KafkaProducer<Integer, Integer> producer = cluster.producer();
           KafkaProducer<Integer, Integer> blocked = producerWithoutRetries(cluster)) {
-        createTopicIn(cluster, admin, "stalled-leader", BROKER, stalled);
+        // Without another replica, this partition has to wait for the disk.
+        admin
+            .createTopics(List.of(new NewTopic("stalled-leader", Map.of(0, List.of(BROKER)))))
+            .all()
+            .get();
+        cluster.awaitFullIsr("stalled-leader");
+        move(admin, "stalled-leader", stalled);
+        createTopicIn(cluster, admin, "handed-over", BROKER, stalled);
         createTopicIn(cluster, admin, "stalled-follower", 0, stalled);
         createTopicIn(cluster, admin, "healthy-leader", BROKER, healthy);
         createTopicIn(cluster, admin, "healthy-follower", 0, healthy);
@@ -112,6 +119,10 @@ class StalledLogDirectoryTest {
           Path segmentAfterRetention = healthy.resolve("created-0/00000000000000000001.log");
           Await.strictly(() -> Files.exists(segmentAfterRetention));
 
+          cluster
+              .everyBroker()
+              .awaitPartitions("handed-over", "another leader", all -> all.get(0).leaderId() == 0);
+          assertEquals(0, offsetOf(send(producer, "handed-over")));
           assertFalse(pending.isDone());
           disk.heal();
           assertEquals(1, offsetOf(pending));
@@ -122,6 +133,7 @@ class StalledLogDirectoryTest {
             () -> !lines.containing("no longer stalled", "directory=" + stalled).isEmpty());
         Await.strictly(() -> Files.notExists(stalled.resolve("stalled-follower-0")));
         Await.strictly(() -> cluster.broker(BROKER).health().reasonNotReady() == null);
+        cluster.awaitFullIsr("handed-over");
         move(admin, "stalled-leader", healthy);
         assertEquals(2, offsetOf(send(producer, "stalled-leader")));
       }

@@ -137,6 +137,9 @@ public final class DescribeConfigsHandler
                   List.of(),
                   "The version of the append that keeps offsets.");
           return toResult(resource, List.of(version), request, context.version());
+        } else if (asksOnlyFor(resource, StateRoomReport.KEY)) {
+          return toResult(
+              resource, List.of(StateRoomReport.describe()), request, context.version());
         } else if (asksOnlyFor(resource, ConnectedClientsReport.KEY)) {
           return toResult(
               resource,

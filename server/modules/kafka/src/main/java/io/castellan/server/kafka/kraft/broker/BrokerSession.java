@@ -59,6 +59,7 @@ final class BrokerSession {
   private boolean inFlight;
   private boolean isDue;
   private boolean isReady;
+  private boolean wantsFence;
   private boolean isFenced = true;
   private boolean isFailing;
   private long stoppingSinceMs = -1;
@@ -211,6 +212,11 @@ final class BrokerSession {
     heartbeatNow();
   }
 
+  void setWantsFence(boolean wanted) {
+    wantsFence = wanted;
+    heartbeatNow();
+  }
+
   /** Sends a heartbeat without waiting for its interval, because there is news. */
   void heartbeatNow() {
     isDue = true;
@@ -235,7 +241,7 @@ final class BrokerSession {
                 settings.nodeId(),
                 epoch,
                 applied.get(),
-                !isReady,
+                !isReady || wantsFence,
                 stoppingSinceMs >= 0,
                 version >= 1 ? ids(directories.offline()) : List.of(),
                 version >= 2 && isReady ? ids(directories.cordoned()) : null),
@@ -257,7 +263,7 @@ final class BrokerSession {
     if (isFailing) {
       log.info("The controller responds to heartbeats again");
     }
-    if (response.isFenced() && !isFenced && stoppingSinceMs < 0) {
+    if (response.isFenced() && !isFenced && !wantsFence && stoppingSinceMs < 0) {
       log.warn("The controller has fenced this broker");
     }
     reportedFailures = failures;

@@ -44,6 +44,12 @@ final class DirectoryReporter {
 
   private static final int RETRY_MS = 1000;
 
+  /**
+   * A directory that no broker has registered, and that therefore is offline. Unlike the lost one,
+   * it does not suggest that the log lacks records, so the replica remains an eligible leader.
+   */
+  static final Uuid WITHDRAWN = new Uuid(1, 0);
+
   private final KraftSettings settings;
   private final LogDirectories directories;
   private final Supplier<MetadataImage> image;
@@ -58,6 +64,7 @@ final class DirectoryReporter {
   private final Set<TopicPartition> refetching = new HashSet<>();
 
   private final Set<TopicPartition> unchecked = new LinkedHashSet<>();
+  private Set<TopicPartition> withdrawn = Set.of();
   private Predicate<TopicPartition> needsNewEpoch = id -> false;
 
   /**
@@ -84,6 +91,13 @@ final class DirectoryReporter {
   /** Names the replicas whose failure is reported even if no other can lead. */
   void resignWhere(Predicate<TopicPartition> test) {
     needsNewEpoch = test;
+  }
+
+  /** Names the replicas that are to leave their ISRs. */
+  void withdraw(Set<TopicPartition> replicas) {
+    withdrawn.forEach(this::check);
+    withdrawn = replicas;
+    withdrawn.forEach(this::check);
   }
 
   /** Takes the outcome of giving a replica its role. */
@@ -182,6 +196,12 @@ final class DirectoryReporter {
     } else if (partition.leader() != PartitionImage.NO_LEADER || refetching.contains(id)) {
       refetching.add(id);
       return assigned;
+    }
+    if (withdrawn.contains(id)
+        && !failed.contains(id)
+        && partition.isr().contains(settings.nodeId())
+        && partition.isr().size() > 1) {
+      return WITHDRAWN;
     }
     LogDirectory directory = directories.directoryOf(id);
     if (directory != null && (directories.isOffline(directory) || !failed.contains(id))) {

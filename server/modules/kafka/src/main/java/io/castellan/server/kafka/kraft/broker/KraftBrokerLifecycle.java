@@ -18,6 +18,7 @@ import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.LocalFault;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.config.ConfigResourceTypes;
 import io.castellan.server.kafka.handler.metadata.ApiVersionsHandler;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
@@ -48,6 +49,7 @@ import io.castellan.server.metrics.MetricRegistry;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -94,6 +96,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   private volatile @Nullable BrokerSession session;
   private @Nullable ReplicaManager logs;
   private @Nullable ReplicaPublisher publisher;
+  private @Nullable DirectoryReporter reporter;
   private Supplier<List<BrokerEndpoint>> endpoints = List::of;
   private @Nullable MetadataImage published;
   private CompletableFuture<?> rolesApplied = completedFuture(null);
@@ -239,7 +242,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
     lane.execute(
         () -> {
           endpoints = advertised;
-          DirectoryReporter reporter =
+          reporter =
               new DirectoryReporter(
                   settings,
                   requireNonNull(directories),
@@ -417,6 +420,16 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
           session().heartbeatNow();
           rolesApplied = CompletableFuture.allOf(rolesApplied, publisher.applyAll());
         });
+  }
+
+  @Override
+  public void withdraw(Set<TopicPartition> replicas) {
+    lane.execute(() -> requireNonNull(reporter).withdraw(replicas));
+  }
+
+  @Override
+  public void setFenced(boolean fenced) {
+    lane.execute(() -> session().setWantsFence(fenced));
   }
 
   @Override

@@ -55,7 +55,9 @@ record KraftRunStore(KraftSettings settings, Supplier<MetadataImage> image, Long
               id.equals(DirectoryIds.LOST) ? StartDecision.NOWHERE : StartDecision.ANYWHERE;
           homes.put(
               new TopicPartition(topic.name(), partition.partition()),
-              DirectoryIds.isReserved(id) ? reserved : id.toString());
+              DirectoryIds.isReserved(id) || id.equals(DirectoryReporter.WITHDRAWN)
+                  ? reserved
+                  : id.toString());
         }
       }
     }

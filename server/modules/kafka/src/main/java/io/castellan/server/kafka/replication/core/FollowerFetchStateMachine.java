@@ -22,6 +22,7 @@ public final class FollowerFetchStateMachine {
       permits Fetch,
           FetchEpochEndOffset,
           FetchLocalStart,
+          FetchLogStart,
           RestartAfter,
           Truncate,
           TruncateFullyAndStartAt {}
@@ -68,6 +69,9 @@ public final class FollowerFetchStateMachine {
    * @param skipsUploaded whether to ask for the last uploaded offset instead of the first local one
    */
   public record FetchLocalStart(boolean skipsUploaded) implements Step {}
+
+  /** A follower that may not fetch must ask for the leader's log start offset instead. */
+  public record FetchLogStart() implements Step {}
 
   /**
    * The follower must delete its whole log and continue after a remote segment.

@@ -108,6 +108,10 @@ final class FollowerReplicaState {
     lastFetchMs = Math.max(lastFetchMs, fetchTimeMs);
   }
 
+  boolean hasFetchedSince(long timeMs) {
+    return lastFetchMs >= timeMs;
+  }
+
   boolean isCaughtUp(long leaderEndOffset, long nowMs, long maxLagMs) {
     return logEndOffset == leaderEndOffset || nowMs - lastCaughtUpMs <= maxLagMs;
   }

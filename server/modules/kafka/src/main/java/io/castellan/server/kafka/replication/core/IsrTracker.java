@@ -167,11 +167,15 @@ public final class IsrTracker {
     return Math.max(current, lowest);
   }
 
-  /** Returns the low watermark: the lowest log start offset among the live replicas. */
-  public long lowWatermark(long leaderStartOffset) {
+  /**
+   * Returns the low watermark: the lowest log start offset among the live replicas. One that is
+   * outside the ISR and does not fetch, as on a full disk, does not count.
+   */
+  public long lowWatermark(long leaderStartOffset, long nowMs) {
     long lowest = leaderStartOffset;
     for (FollowerReplicaState follower : followers.values()) {
-      if (isrEligibility.isEligible(follower.brokerId(), follower.brokerEpoch())) {
+      if (isEligible(follower)
+          && (isInMaximalIsr(follower.brokerId()) || follower.hasFetchedSince(nowMs - maxLagMs))) {
         lowest = Math.min(lowest, follower.logStartOffset());
       }
     }

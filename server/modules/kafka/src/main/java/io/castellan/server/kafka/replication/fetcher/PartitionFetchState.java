@@ -101,6 +101,11 @@ final class PartitionFetchState {
     leaderEndOffset = offset;
   }
 
+  boolean asksForLogStart() {
+    return pendingRequest != null
+        && pendingRequest.step() instanceof FollowerFetchStateMachine.FetchLogStart;
+  }
+
   /** Returns the pending fetch, or null if the partition needs another kind of request first. */
   FollowerFetchStateMachine.@Nullable Fetch pendingFetch() {
     return !outOfRange

@@ -342,7 +342,10 @@ final class ReplicaFetcher {
     List<PartitionFetchState> needEndOffset =
         select(fetchState -> fetchState.isOutOfRange() && fetchState.leaderEndOffset() < 0);
     List<PartitionFetchState> needStartOffset =
-        select(fetchState -> fetchState.isOutOfRange() && fetchState.leaderEndOffset() >= 0);
+        select(
+            fetchState ->
+                fetchState.asksForLogStart()
+                    || (fetchState.isOutOfRange() && fetchState.leaderEndOffset() >= 0));
     List<PartitionFetchState> needEpochEnd =
         select(fetchState -> fetchState.pendingEpochLookup() != null);
     if (!needEndOffset.isEmpty()) {

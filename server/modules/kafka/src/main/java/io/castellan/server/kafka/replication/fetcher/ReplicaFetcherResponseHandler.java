@@ -141,6 +141,8 @@ final class ReplicaFetcherResponseHandler {
           onError(state, error);
         } else if (timestamp == TopicCalls.LATEST) {
           state.setLeaderEndOffset(offset);
+        } else if (state.asksForLogStart()) {
+          fetcher.runOnPartition(state, callback -> state.partition().onLogStart(offset, callback));
         } else {
           long end = state.leaderEndOffset();
           fetcher.runOnPartition(

@@ -52,6 +52,7 @@ public final class ControllerElector {
   private final Consumer<String> onUnsupported;
   private boolean elected;
   private boolean shuttingDown;
+  private boolean standingAside;
 
   /** The controller epoch that this broker tried to claim in its latest election attempt. */
   private int candidateEpoch = -1;
@@ -100,7 +101,7 @@ public final class ControllerElector {
             readController();
           } else if (result.error() == KeeperError.NO_NODE) {
             resign("/controller was deleted");
-            if (!shuttingDown) {
+            if (!shuttingDown && !standingAside) {
               runForController();
             }
           }
@@ -113,6 +114,15 @@ public final class ControllerElector {
     if (elected) {
       deleteControllerZnodeIfOwnedBy(
           znodes.sessionId(), "broker " + brokerId + " is shutting down");
+    }
+  }
+
+  /** Resigns and stays out of elections, or lets the next {@link #checkController} take part. */
+  public void setStandingAside(boolean aside) {
+    standingAside = aside;
+    if (aside && elected) {
+      deleteControllerZnodeIfOwnedBy(
+          znodes.sessionId(), "broker " + brokerId + " has a local fault");
     }
   }
 
@@ -346,6 +356,8 @@ public final class ControllerElector {
       elected = true;
       log.info("Elected as controller broker={} epoch={}", brokerId, epoch);
       listener.onElected(epoch, epochVersion);
+      // The election may have been in flight when this broker stood aside.
+      setStandingAside(standingAside);
     }
   }
 

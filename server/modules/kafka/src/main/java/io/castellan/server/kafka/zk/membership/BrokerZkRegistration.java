@@ -156,6 +156,16 @@ final class BrokerZkRegistration {
                 result.error()));
   }
 
+  /** Deletes the znode if this session owns it, and returns whether it did. */
+  boolean unregister() {
+    if (!registered) {
+      return false;
+    }
+    registered = false;
+    znodes.delete(BrokerZnode.path(brokerId), ignored -> {});
+    return true;
+  }
+
   private void onRegistered() {
     registered = true;
     if (outdated) {

@@ -104,6 +104,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   private final MetadataCache metadataCache;
   private final ZkMetadataStore store;
   private final SeenChanges changes;
+  private final Withdrawals withdrawals = new Withdrawals();
   private final ZkControllerClient controllerClient;
   private final PartitionReplicationStats replicationStats = new PartitionReplicationStats();
   private final BrokerZkSessionStats sessionStats = new BrokerZkSessionStats();
@@ -117,6 +118,11 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   private @Nullable Membership membership;
   private long sessionId;
   private int expirations;
+  private boolean fenced;
+
+  /** Whether the broker registers in this session as soon as it is no longer fenced. */
+  private boolean registrationDue;
+
   private boolean closed;
   private volatile boolean abandonsSession;
 
@@ -310,7 +316,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
             store.topics(),
             controllerClient::brokerEpoch,
             controllerClient::onControllerEpoch,
-            replicas,
+            withdrawals.wrap(replicas, metadataCache.brokerId()),
             partitions);
     context.initialMetadataReceived().thenAccept(metadataReceived::complete);
     registry.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(context));
@@ -346,6 +352,34 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void reportLogDirEvent() {
     lane.execute(() -> BrokerZkRegistration.reportLogDirEvent(znodes, metadataCache.brokerId()));
+  }
+
+  @Override
+  public void withdraw(Set<TopicPartition> replicas) {
+    withdrawals.set(replicas);
+    reportLogDirEvent();
+  }
+
+  /** Gives up the registration and the controller role, as the end of the session would. */
+  @Override
+  public void setFenced(boolean wanted) {
+    lane.execute(
+        () -> {
+          fenced = wanted;
+          applyFencing(requireNonNull(membership));
+        });
+  }
+
+  private void applyFencing(Membership membership) {
+    if (closed) {
+      return;
+    }
+    membership.elector.setStandingAside(fenced);
+    if (fenced) {
+      registrationDue |= membership.registration.unregister();
+    } else if (registrationDue) {
+      register(membership);
+    }
   }
 
   @Override
@@ -503,7 +537,11 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
             format,
             znodes,
             new LocalBrokerChannel(
-                brokerId, replicas, metadataCache::currentImage, metadataCache::publish, lane),
+                brokerId,
+                withdrawals.wrap(replicas, brokerId),
+                metadataCache::currentImage,
+                metadataCache::publish,
+                lane),
             replicationStats,
             clientFactory,
             lane,
@@ -588,9 +626,14 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   }
 
   private void register(Membership membership) {
+    registrationDue = fenced;
+    if (fenced) {
+      return;
+    }
     membership.registration.register(
         epoch -> {
           controllerClient.onRegistered(epoch);
+          applyFencing(membership);
           membership.elector.checkController();
         },
         reason -> onRegistrationFailed(membership, reason));
@@ -684,6 +727,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
       }
       store.onExpired();
       if (membership != null) {
+        registrationDue = false;
         membership.registration.onExpired(sessionId);
         membership.elector.onExpired();
         rejoin(membership, ++expirations);
