@@ -60,6 +60,9 @@
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.5.38</logback.version>
+    <reload4j.version>1.2.26</reload4j.version>
+    <log4j.version>2.25.5</log4j.version>
+    <disruptor.version>4.0.0</disruptor.version>
     <jackson.version>2.21.9</jackson.version>
     <jackson-annotations.version>2.21</jackson-annotations.version>
     <jte.version>3.2.5</jte.version>
@@ -196,7 +199,7 @@
         <artifactId>httpcore5</artifactId>
         <version>${httpcore.version}</version>
       </dependency>
-      <!-- Stores derived state, such as coordinator checkpoints, with a write-ahead log. It is maintained by its author, and
+      <!-- Stores derived state, the console's older history, with a write-ahead log. It is maintained by its author, and
            its classes load when the first store is opened, so it adds nothing to the start. Its dependencies are version
            ranges, so each is pinned here to keep the build reproducible; the lz4 that it asks for is outdated. -->
       <dependency>
@@ -247,7 +250,7 @@
         <artifactId>elsa</artifactId>
         <version>${mapdb.elsa.version}</version>
       </dependency>
-      <!-- Parses the options of castellan lag, console and import-rabbitmq, and prints their help. A server does not load it. -->
+      <!-- Parses the options of Castellan's own commands, and prints their help. A server does not load it. -->
       <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
@@ -263,6 +266,38 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <!-- Apply an operator's Log4j 1 or Log4j 2 file, and load only then. Log4j 2 needs the last two for YAML and asynchronous loggers. -->
+      <dependency>
+        <groupId>ch.qos.reload4j</groupId>
+        <artifactId>reload4j</artifactId>
+        <version>${reload4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.logging.log4j</groupId>
+        <artifactId>log4j-api</artifactId>
+        <version>${log4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.logging.log4j</groupId>
+        <artifactId>log4j-core</artifactId>
+        <version>${log4j.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.dataformat</groupId>
+        <artifactId>jackson-dataformat-yaml</artifactId>
+        <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.lmax</groupId>
+        <artifactId>disruptor</artifactId>
+        <version>${disruptor.version}</version>
+      </dependency>
+      <!-- Parses an operator's log4j2.yaml, and loads only then. Tests read the compose files and the rendered Helm chart with it. -->
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>${snakeyaml.version}</version>
       </dependency>
       <!-- Parses the JSON in Kafka's znodes, without data binding or reflection; maintained by FasterXML. -->
       <dependency>
@@ -485,12 +520,6 @@
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
         <scope>test</scope>
-      </dependency>
-      <!-- Parses an operator's log4j2.yaml, and loads only then. Tests read the compose files and the rendered Helm chart with it. -->
-      <dependency>
-        <groupId>org.yaml</groupId>
-        <artifactId>snakeyaml</artifactId>
-        <version>${snakeyaml.version}</version>
       </dependency>
       <!-- RabbitMQ's Java client: the reference for the AMQP codecs, and the client of most AMQP tests. -->
       <dependency>
@@ -819,6 +848,8 @@
             <compilerArgs>
               <!-- Inline string concatenation: the default generates classes at run time, which slows the start. -->
               <arg>-XDstringConcat=inline</arg>
+              <!-- javac would run the annotation processors that it finds in Log4j's jar. -->
+              <arg>-proc:none</arg>
             </compilerArgs>
           </configuration>
         </plugin>

@@ -33,7 +33,11 @@
       </includes>
       <excludes>
         <exclude>licenses/ch.qos.logback.txt</exclude>
+        <exclude>licenses/ch.qos.reload4j.txt</exclude>
+        <exclude>licenses/com.fasterxml.jackson.dataformat.txt</exclude>
+        <exclude>licenses/com.lmax.txt</exclude>
         <exclude>licenses/info.picocli.txt</exclude>
+        <exclude>licenses/org.apache.logging.log4j.txt</exclude>
         <exclude>licenses/org.webjars*</exclude>
         <exclude>licenses/org.yaml.txt</exclude>
       </excludes>
@@ -52,7 +56,11 @@
       <!-- The application chooses the logging back end. An embedded server uses NIO and the JDK's TLS, and has no console or command line. -->
       <excludes>
         <exclude>ch.qos.logback:*</exclude>
+        <exclude>ch.qos.reload4j:*</exclude>
+        <exclude>com.fasterxml.jackson.dataformat:*</exclude>
+        <exclude>com.lmax:*</exclude>
         <exclude>info.picocli:*</exclude>
+        <exclude>org.apache.logging.log4j:*</exclude>
         <exclude>io.netty:netty-transport-native-epoll</exclude>
         <exclude>io.netty:netty-tcnative-*</exclude>
         <exclude>org.webjars*:*</exclude>
