@@ -502,7 +502,7 @@ find_class_path() {
 
 # show_log_errors OUT_FILE: repeats what a daemon has said about its logging file.
 show_log_errors() {
-  [ ! -s "$1" ] || grep '^castellan: ' "$1" >&2 || true
+  [ ! -s "$1" ] || grep -E '^(castellan: |log4j:)' "$1" >&2 || true
 }
 
 # ---- Daemons ---------------------------------------------------------------------------------------------------------

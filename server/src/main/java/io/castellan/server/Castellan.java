@@ -8,6 +8,7 @@ import io.castellan.server.fault.Fault;
 import io.castellan.server.inspect.InspectCommand;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.logging.Logging;
+import io.castellan.server.logging.ProcessLog;
 import io.castellan.server.logging.config.LogSetup;
 import io.castellan.server.metrics.CastellanVersion;
 import io.castellan.server.service.NodeHealth;
@@ -79,7 +80,7 @@ public final class Castellan {
         return;
       }
       if (!args.isEmpty() && InspectCommand.NAMES.contains(args.get(0))) {
-        System.exit(
+        exit(
             InspectCommand.run(
                 args,
                 System.getenv(),
@@ -106,21 +107,31 @@ public final class Castellan {
       }
     } catch (ConfigException e) {
       System.err.println(e.getMessage());
-      System.exit(e.isTransient() ? EXIT_FAILED : EXIT_CONFIG);
+      exit(e.isTransient() ? EXIT_FAILED : EXIT_CONFIG);
     } catch (InvalidPathException e) {
       System.err.println("castellan: " + ConfigException.describe(e));
-      System.exit(EXIT_CONFIG);
+      exit(EXIT_CONFIG);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (StartException e) {
       LoggerFactory.getLogger(Castellan.class)
           .error("Castellan failed to start: {}", e.getMessage());
-      System.exit(EXIT_FAILED);
+      ProcessLog.showOnConsole("failed to start: " + e.getMessage());
+      exit(EXIT_FAILED);
     } catch (Exception e) {
       LoggerFactory.getLogger(Castellan.class).error("Castellan failed to start", e);
-      System.exit(EXIT_FAILED);
+      ProcessLog.showOnConsole("failed to start: " + e);
+      exit(EXIT_FAILED);
     } catch (Error e) {
       exitOnStartupError(e);
+    }
+  }
+
+  private static void exit(int code) {
+    try {
+      ProcessLog.close();
+    } finally {
+      System.exit(code);
     }
   }
 
@@ -139,8 +150,9 @@ public final class Castellan {
       Logger log = LoggerFactory.getLogger(Castellan.class);
       log.error("Castellan failed to start: {}", reported.toString());
       log.debug("Stack trace of the startup failure", error);
+      ProcessLog.showOnConsole("failed to start: " + reported);
     } finally {
-      System.exit(EXIT_FAILED); // Exit even if logging the error runs out of memory.
+      exit(EXIT_FAILED); // Exit even if logging the error runs out of memory.
     }
   }
 
@@ -272,6 +284,7 @@ public final class Castellan {
       if (starting) {
         log.info("Castellan has shut down");
       }
+      ProcessLog.close();
       return; // Startup failed or was interrupted, so there is no running node to close.
     }
     log.info("Castellan is shutting down");
@@ -291,6 +304,7 @@ public final class Castellan {
     }
     node.close();
     log.info("Castellan has shut down");
+    ProcessLog.close();
     if (node.hasFailed()) {
       // Calling halt() is the only way for a shutdown hook to set the exit code.
       Runtime.getRuntime().halt(EXIT_FAILED);

@@ -16,6 +16,7 @@ import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.logging.ProcessLog;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BalanceService;
@@ -356,6 +357,7 @@ public final class Node implements AutoCloseable {
     }
     try {
       LOG.error("Castellan is halting because lane {} failed: {}", lane.name(), cause.toString());
+      ProcessLog.close();
     } finally {
       Runtime.getRuntime().halt(EXIT_FAILED);
     }
@@ -368,7 +370,11 @@ public final class Node implements AutoCloseable {
       return;
     }
     LOG.error(Fault.ALL_DISKS_OFFLINE.text());
-    Runtime.getRuntime().halt(EXIT_FAILED);
+    try {
+      ProcessLog.close();
+    } finally {
+      Runtime.getRuntime().halt(EXIT_FAILED);
+    }
   }
 
   private void stopAfterFailure(String reason, @Nullable Throwable cause) {

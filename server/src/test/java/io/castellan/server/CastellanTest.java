@@ -1,6 +1,7 @@
 package io.castellan.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,7 +13,9 @@ import io.castellan.server.startup.ServerCommandLineOptions;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.File;
+import java.io.FileInputStream;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -161,10 +164,7 @@ class CastellanTest {
     String[] options = {"-Dlogback.configurationFile=" + config, "-Dcastellan.version=1"};
 
     assertLinesMatch(
-        List.of(
-            "\033\\[31mcustom.* line 5: .* the appenders of org.apache.zookeeper need .*",
-            ".* Starting Castellan .*",
-            ">> the failure >>"),
+        List.of("\033\\[31mcustom.* Starting Castellan .*", ">> the failure >>"),
         consoleOfAFailedStart(options));
 
     Files.writeString(config, xml.formatted("<insertFromJNDI env-entry-name='a' as='b'/>"));
@@ -189,9 +189,9 @@ class CastellanTest {
 
     assertLinesMatch(
         List.of(
-            ".* WARN .*log4j.properties applies in part: .*missing.*absent",
-            ".* ERROR .*failed to start.*"),
-        console);
+            "castellan: .*log4j.properties applies in part: .*missing.*absent",
+            "castellan: failed to start: .*"),
+        console.stream().filter(line -> line.startsWith("castellan: ")).toList());
     List<String> log = lines(directory.resolve("own.log"));
     assertTrue(log.get(0).startsWith("INFO - Starting Castellan "), log::toString);
     assertTrue(log.stream().noneMatch(line -> line.contains("log.dir")), log::toString);
@@ -305,7 +305,7 @@ class CastellanTest {
               .filter(
                   name ->
                       name.matches(
-                          "io\\.castellan(\\.server)?\\.(amqp|schemas).*|.*(SchemaRegistry|RegistryService).*|org\\.apache\\.(avro|hc).*|.*\\.databind\\..*|.*BlockingHttpClient"))
+                          "io\\.castellan(\\.server)?\\.(amqp|schemas).*|.*(SchemaRegistry|RegistryService).*|org\\.apache\\.(avro|hc|log).*|.*\\.databind\\..*|.*BlockingHttpClient"))
               .toList());
     } finally {
       castellan.destroyForcibly().waitFor();
@@ -360,6 +360,69 @@ class CastellanTest {
       Files.writeString(config, xml.formatted("second %m%unknown%n"));
 
       awaitLine(castellan, output, "second " + config + " applies in part");
+    } finally {
+      castellan.destroyForcibly().waitFor();
+    }
+  }
+
+  @Test
+  void consoleThatNobodyReadsDelaysNeitherStartNorShutdown() throws Exception {
+    Path config =
+        Files.writeString(
+            directory.resolve("log4j2.yaml"),
+            """
+        Configuration:
+          Appenders:
+            Console: {name: c, PatternLayout: {pattern: "%-2000000m"}}
+            Async: {name: q, blocking: false, bufferSize: 2, AppenderRef: {ref: c}}
+          Loggers:
+            Root: {level: info, AppenderRef: {ref: q}}
+        """);
+    Path pipe = directory.resolve("pipe");
+    assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+
+    try (RandomAccessFile collector = new RandomAccessFile(pipe.toFile(), "rw")) {
+      startAndTerminate(config, pipe);
+      assertTrue(new FileInputStream(collector.getFD()).available() >= 4096, "the pipe has filled");
+    }
+  }
+
+  @Test
+  void lastLinesLeaveTheQueueAndTheBufferAtShutdown() throws Exception {
+    Path config =
+        Files.writeString(
+            directory.resolve("logback.xml"),
+            """
+        <configuration><shutdownHook/>
+          <appender name="f" class="ch.qos.logback.core.FileAppender">
+            <file>%s/log</file><immediateFlush>false</immediateFlush><encoder><pattern>%%m%%n</pattern></encoder>
+          </appender>
+          <appender name="q" class="ch.qos.logback.classic.AsyncAppender"><appender-ref ref="f"/></appender>
+          <root level="INFO"><appender-ref ref="q"/></root>
+        </configuration>
+        """
+                .formatted(directory));
+
+    startAndTerminate(config, directory.resolve("output"));
+
+    assertTrue(lines(directory.resolve("log")).contains("Castellan has shut down"));
+    assertFalse(Files.readString(directory.resolve("classes")).contains("org.apache.log"));
+  }
+
+  private void startAndTerminate(Path loggingFile, Path output) throws Exception {
+    Path ready = directory.resolve("ready");
+    Process castellan =
+        start(
+            FreePorts.free(),
+            "",
+            System.getProperty("java.class.path"),
+            output,
+            "-Dlog4j.configuration=" + loggingFile,
+            "-Dcastellan.readyFile=" + ready);
+    try {
+      Await.until("the start", Duration.ofSeconds(TIMEOUT_SECONDS), () -> Files.exists(ready));
+      castellan.destroy();
+      Await.until("the exit", Duration.ofSeconds(TIMEOUT_SECONDS), () -> !castellan.isAlive());
     } finally {
       castellan.destroyForcibly().waitFor();
     }

@@ -4,6 +4,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.console.ConsoleOptions;
 import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.logging.ProcessLog;
 import io.castellan.server.logging.config.LogSetup;
 import java.io.IOException;
 import java.util.List;
@@ -30,7 +31,12 @@ public final class ConsoleMain {
     try {
       ConsoleServer console =
           ConsoleServer.start(ConsoleOptions.parse(args), LocalServerStatusProvider.NONE);
-      Runtime.getRuntime().addShutdownHook(new Thread(console::close, "console-shutdown-hook"));
+      Runnable stop =
+          () -> {
+            console.close();
+            ProcessLog.close();
+          };
+      Runtime.getRuntime().addShutdownHook(new Thread(stop, "console-shutdown-hook"));
       LoggerFactory.getLogger(ConsoleMain.class).info("The console is at {}", console.url());
     } catch (ConfigException | IOException e) {
       System.err.println("castellan: " + e.getMessage());

@@ -299,10 +299,23 @@ class ArchitectureTest {
                             "org.codehaus.plexus..",
                             "com.google.gson..",
                             "org.objectweb.asm..")
-                        .and(not(resideInAnyPackage("org.apache.avro..", "org.apache.hc..")))
+                        .and(
+                            not(
+                                resideInAnyPackage(
+                                    "org.apache.avro..",
+                                    "org.apache.hc..",
+                                    "org.apache.log4j..",
+                                    "org.apache.logging..")))
                         .or(in("server.clienttools"))),
             "server.net",
             "org.eclipse.aether.RepositorySystem resolver;"),
+        onlyUsedIn(
+            "Log4j loads only with a logging file for it",
+            "org\\.apache\\.(log4j|logging)\\..*",
+            describe(
+                "adapt Log4j",
+                type -> type.getName().matches(".*\\.(Log4j[12]File|LogConfigAdapter)(\\$.*)?")),
+            "org.apache.log4j.Logger"),
         new Rule(
             "AWS's SDK loads only with the S3 store",
             noClasses()

@@ -106,13 +106,6 @@ public final class ApacheLoggers {
     return lineage(logger).stream().anyMatch(FAMILIES::contains) && !apacheNames().contains(logger);
   }
 
-  /** Returns whether this name of Apache's stands for loggers that have another. */
-  public boolean isAlias(String logger) {
-    return aliases.values().stream()
-        .flatMap(alias -> alias.names().stream())
-        .anyMatch(name -> lineage(name).contains(logger));
-  }
-
   /** Returns the logger and its ancestors without the root, the most specific first. */
   List<String> ancestry(String logger) {
     List<String> own = lineage(logger);

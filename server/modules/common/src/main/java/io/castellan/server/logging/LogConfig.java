@@ -9,7 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operator's logging file says, whatever its format.
+ * Levels and outputs that a program passes to {@link Logging#use}. The servers do not use it.
  *
  * @param loggers the configured loggers by name, with {@link LoggerLevelManager#ROOT}
  * @param reloadMs how often to look for changes to the file, or 0 for never

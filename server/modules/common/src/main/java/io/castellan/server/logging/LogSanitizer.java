@@ -7,9 +7,9 @@ import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.LoggerContextListener;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
+import ch.qos.logback.classic.spi.TurboFilterList;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Marker;
@@ -102,6 +102,10 @@ final class LogSanitizer extends TurboFilter implements LoggerContextListener {
     LogSanitizer filter = new LogSanitizer(limiter);
     filter.setContext(context);
     context.addListener(filter);
+    // Logback would name this filter as the caller of an escaped copy.
+    context.getFrameworkPackages().add(LogSanitizer.class.getName());
+    context.getFrameworkPackages().add(TurboFilterList.class.getName());
+    context.getFrameworkPackages().add(LoggerContext.class.getName());
     filter.onReset(context);
   }
 
@@ -200,17 +204,6 @@ final class LogSanitizer extends TurboFilter implements LoggerContextListener {
       @Override
       public @Nullable IThrowableProxy getThrowableProxy() {
         return trace;
-      }
-
-      /** Logback would stop at its innermost frame, and name this filter as the caller. */
-      @Override
-      public StackTraceElement[] getCallerData() {
-        StackTraceElement[] frames = new Throwable().getStackTrace();
-        int caller = frames.length;
-        while (caller > 0 && !frames[caller - 1].getClassName().equals(Logger.FQCN)) {
-          caller--;
-        }
-        return Arrays.copyOfRange(frames, caller, frames.length);
       }
     };
   }

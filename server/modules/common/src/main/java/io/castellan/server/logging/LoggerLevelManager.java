@@ -1,6 +1,5 @@
 package io.castellan.server.logging;
 
-import ch.qos.logback.classic.Level;
 import io.castellan.server.lifecycle.EmbeddedModeFlag;
 import java.util.List;
 import java.util.Map;
@@ -54,8 +53,7 @@ public final class LoggerLevelManager {
     }
 
     static void set(String name, @Nullable String level) {
-      Logging.levels()
-          .set(name, level == null ? null : Level.toLevel(level.equals("FATAL") ? "ERROR" : level));
+      Logging.levels().set(name, level == null ? null : LoggerLevels.parse(level));
     }
   }
 }

@@ -27,6 +27,29 @@ final class LoggerLevels {
     this.apache = apache;
   }
 
+  /** Returns the level for a name of Logback's or Log4j's. */
+  static Level parse(String name) {
+    return switch (name) {
+      case "FATAL" -> Level.ERROR;
+      case "ALL" -> Level.TRACE;
+      default -> Level.toLevel(name);
+    };
+  }
+
+  /** Returns the levels that a logging file sets. */
+  static Map<String, Level> of(LogOutputs outputs) {
+    Map<String, Level> levels = new HashMap<>(Map.of(LoggerLevelManager.ROOT, Level.INFO));
+    outputs
+        .loggers()
+        .forEach(
+            (name, logger) -> {
+              if (logger.level() != null) {
+                levels.put(name, parse(logger.level()));
+              }
+            });
+    return levels;
+  }
+
   /** Returns the effective level of every logger. */
   synchronized Map<String, String> all() {
     apache.apacheNames().forEach(context::getLogger);

@@ -16,7 +16,7 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import ch.qos.logback.core.util.FileSize;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Configures logback to log INFO and above to a file, the console or both, or as an operator's
- * {@link LogConfig} says.
+ * logging file says.
  *
  * <p>Without one, it reads these system properties. {@code castellan.log.file} is the log file,
  * which rolls at 100 MiB with ten backups; the console is used if it is unset or not writable.
@@ -43,7 +43,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
    * At DEBUG the S3 client logs session tokens, and every byte that it sends. Netty warns on a
    * machine without a network card, but needs the address only for channel ids.
    */
-  private static final Map<String, Level> LIBRARY_LEVELS =
+  static final Map<String, Level> LIBRARY_LEVELS =
       Map.of(
           "org.apache.hc", Level.WARN,
           "software.amazon.awssdk", Level.WARN,
@@ -59,7 +59,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
   // Guarded by the class. A process whose logging nobody changes creates neither.
   private static @Nullable LoggerLevels levels;
-  private static @Nullable LogRouter router;
+  private static @Nullable LogBridge bridge;
   private static boolean hasKafka = true;
 
   /**
@@ -96,7 +96,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
       toFile = file.isStarted();
     }
     if (!toFile || Boolean.getBoolean("castellan.log.console")) {
-      root.addAppender(startAppender(context, "console", new ConsoleAppender<>()));
+      root.addAppender(console(context));
     }
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
@@ -109,28 +109,10 @@ public final class Logging extends ContextAwareBase implements Configurator {
   }
 
   /** Replaces the levels and outputs. Returns what went wrong with the log files. */
-  public static synchronized List<String> use(LogConfig config) {
-    hasConfig = true;
-    Logger root = context().getLogger(Logger.ROOT_LOGGER_NAME);
-    ApacheLoggers apache = new ApacheLoggers(hasKafka);
-    LogRouter current = router == null ? new LogRouter(apache) : router;
-    current.setContext(context());
-    List<String> problems = current.route(config.loggers(), apache, System.currentTimeMillis());
-    if (router == null) {
-      router = current;
-      current.start();
-      root.detachAndStopAllAppenders();
-      root.addAppender(current);
-    }
-    Map<String, Level> wanted = new HashMap<>(LIBRARY_LEVELS);
-    wanted.put(LoggerLevelManager.ROOT, Level.INFO);
-    config
-        .loggers()
-        .forEach(
-            (name, route) ->
-                wanted.compute(name, (key, old) -> route.level() == null ? old : route.level()));
-    levels().replace(wanted);
-    StartupProgress.configuredBy(config.file());
+  public static List<String> use(LogConfig config) {
+    List<String> problems = new ArrayList<>();
+    LogOutputs outputs = new LogConfigAdapter().open(config, problems);
+    ProcessLog.use(config.file(), outputs, !problems.isEmpty());
     return problems;
   }
 
@@ -144,9 +126,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
     if (levels != null) {
       ApacheLoggers apache = new ApacheLoggers(kafka);
       levels.rename(apache);
-      if (router != null) {
-        router.rename(apache);
-        LogFields.setContext(Map.of("myid", myId));
+      if (bridge != null) {
+        bridge.identify(apache, myId.isEmpty() ? Map.of() : Map.of("myid", myId));
       }
     }
   }
@@ -168,7 +149,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
   public static void error(String message) {
     report(Level.ERROR, message);
     if (context().getLogger(Logger.ROOT_LOGGER_NAME).getAppender("console") == null && !hasConfig) {
-      LogRouter.complain(message);
+      LogNotices.print(message);
     }
   }
 
@@ -187,7 +168,24 @@ public final class Logging extends ContextAwareBase implements Configurator {
     return levels;
   }
 
-  private static LoggerContext context() {
+  /** Returns the bridge to a logging file's appenders, or null if no file applies. */
+  static synchronized @Nullable LogBridge bridge() {
+    return bridge;
+  }
+
+  static synchronized LogBridge startBridge() {
+    if (bridge == null) {
+      hasConfig = true;
+      bridge = new LogBridge(context(), new ApacheLoggers(hasKafka));
+    }
+    return bridge;
+  }
+
+  static OutputStreamAppender<ILoggingEvent> console(LoggerContext context) {
+    return startAppender(context, "console", new ConsoleAppender<>());
+  }
+
+  static LoggerContext context() {
     return (LoggerContext) LoggerFactory.getILoggerFactory();
   }
 

@@ -5,42 +5,54 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
+import ch.qos.logback.core.read.ListAppender;
 import io.castellan.server.logging.config.LogConfigException;
 import io.castellan.server.logging.config.LogConfigFinder;
-import io.castellan.server.logging.config.LogConfigReader;
 import io.castellan.server.logging.config.LogSetup;
+import io.castellan.server.logging.config.LoggingFile;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.xml.sax.SAXParseException;
 
 /** Tests operators' logging files, from finding one to the lines and archives that result. */
 class LogConfigTest {
@@ -148,8 +160,8 @@ class LogConfigTest {
           logger.c.additivity = false
           logger.c.appenderRefs = x
           logger.c.appenderRef.x.ref = own
-          logger.root.name = state.change.logger
-          logger.root = INFO, own
+          logger.s.name = state.change.logger
+          logger.s = INFO, own
           """,
           "log4j2.xml",
           """
@@ -165,7 +177,6 @@ class LogConfigTest {
           """,
           "logback.xml",
           """
-          <!DOCTYPE configuration SYSTEM "missing.dtd">
           <configuration>
             <property name="out" value="${out:-.}"/>
             <property name="state" value="INFO, own"/>
@@ -175,7 +186,7 @@ class LogConfigTest {
               <filter class="ch.qos.logback.classic.filter.ThresholdFilter"><level>INFO</level></filter>
             </appender>
             <appender name="main" class="ch.qos.logback.classic.AsyncAppender">
-              <queueSize>9</queueSize><appender-ref ref="file"/>
+              <appender-ref ref="file"/>
             </appender>
             <appender name="own" class="ch.qos.logback.core.FileAppender">
               <file>${out}/own</file><encoder><pattern>%logger %msg%n</pattern></encoder>
@@ -187,10 +198,75 @@ class LogConfigTest {
           </configuration>
           """);
 
+  /** A short queue before the console in each format. */
+  private static final Map<String, String> NON_BLOCKING =
+      Map.of(
+          "log4j.properties",
+          """
+          log4j.rootLogger=INFO, q
+          log4j.appender.q=org.apache.log4j.AsyncAppender
+          log4j.appender.q.Blocking=false
+          log4j.appender.q.BufferSize=4
+          log4j.appender.q.appender-ref=c
+          log4j.appender.c=org.apache.log4j.ConsoleAppender
+          log4j.appender.c.Follow=true
+          log4j.appender.c.layout=org.apache.log4j.SimpleLayout
+          """,
+          "log4j.xml",
+          """
+          <log4j:configuration>
+            <appender name="c" class="org.apache.log4j.ConsoleAppender"><param name="Follow" value="true"/></appender>
+            <appender name="q" class="org.apache.log4j.AsyncAppender">
+              <param name="Blocking" value="false"/><param name="BufferSize" value="4"/><appender-ref ref="c"/>
+            </appender>
+            <root><appender-ref ref="q"/></root>
+          </log4j:configuration>
+          """,
+          "log4j2.yaml",
+          """
+          Configuration:
+            Appenders:
+              Console: {name: c, follow: true}
+              Async: {name: q, blocking: false, bufferSize: 4, AppenderRef: {ref: c}}
+            Loggers:
+              Root: {level: info, AppenderRef: {ref: q}}
+          """,
+          "log4j2.properties",
+          """
+          rootLogger = INFO, q
+          appender.c.type = Console
+          appender.c.name = c
+          appender.c.follow = true
+          appender.q.type = Async
+          appender.q.name = q
+          appender.q.blocking = false
+          appender.q.bufferSize = 4
+          appender.q.to.type = AppenderRef
+          appender.q.to.ref = c
+          """,
+          "log4j2.xml",
+          """
+          <Configuration><Appenders><Console name="c" follow="true"/>
+            <Async name="q" blocking="false" bufferSize="4"><AppenderRef ref="c"/></Async>
+          </Appenders><Loggers><Root level="info"><AppenderRef ref="q"/></Root></Loggers></Configuration>
+          """,
+          "logback.xml",
+          """
+          <configuration>
+            <appender name="c" class="ch.qos.logback.core.ConsoleAppender"><encoder><pattern>%m%n</pattern></encoder></appender>
+            <appender name="q" class="ch.qos.logback.classic.AsyncAppender">
+              <neverBlock>true</neverBlock><queueSize>4</queueSize><appender-ref ref="c"/>
+            </appender>
+            <root><appender-ref ref="q"/></root>
+          </configuration>
+          """);
+
   private final LoggerContext context = new LoggerContext();
   private final ApacheLoggers apache = new ApacheLoggers(true);
   private final LoggerLevels levels = new LoggerLevels(context, apache);
-  private final LogRouter router = new LogRouter(apache);
+  private final LogBridge bridge = new LogBridge(context, apache);
+  private final List<String> problems = new CopyOnWriteArrayList<>();
+  private boolean closed;
   private final Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
   @TempDir Path dir;
   private Path out;
@@ -200,14 +276,17 @@ class LogConfigTest {
     out = dir.resolve("my logs (1)");
     context.setMDCAdapter(new LogbackMDCAdapter());
     LogSanitizer.install(context, null);
-    router.setContext(context);
-    router.start();
-    root.addAppender(router);
+    root.addAppender(bridge);
+    System.setProperty("out", out.toString());
   }
 
   @AfterEach
   void close() {
-    router.stop();
+    if (!closed) {
+      closed = true;
+      bridge.outputs().closer().run();
+    }
+    System.clearProperty("out");
   }
 
   @ParameterizedTest
@@ -280,310 +359,274 @@ class LogConfigTest {
       quoteCharacter = '`',
       textBlock =
           """
-          log4j   | %d{ISO8601} %-5p[%5.3m] %c{2} %%%x | 2026-01-20 12:00:00,000 WARN [ext] log.PartitionLog %
-          log4j2  | %d{ISO8601} %.-1level %c{1.} %X{a} | 2026-01-20T12:00:00,000 W i.c.s.k.l.PartitionLog
+          log4j   | %d{ISO8601} %-5p[%5.3m] %c{2} %%%x | 2026-01-20 12:00:00,789 WARN [ext] log.PartitionLog %
+          log4j2  | %d{ISO8601} %.-1level %c{1.} %X{a} | 2026-01-20T12:00:00,789 W i.c.s.k.l.PartitionLog
           log4j2  | %d{HH:mm}Z %notEmpty{[%X{a}]}%mX   | 12:00Z textX
           log4j2  | %replace{%m %p}{t(e)}{$1}          | ext WARN
-          logback | %d{HH:mm:ss,SSS} %logger{1} (%m)   | 12:00:00,000 i.c.s.k.l.PartitionLog (text)
-          logback | %-12(%p:%m)%replace(%m){'[xt]', ','} | WARN:text   ,e,,
+          logback | %d{HH:mm:ss,SSS} %logger{1} \\(%m\\) | 12:00:00,789 i.c.s.k.l.PartitionLog (text)
+          logback | %-12(%p:%m){}%replace(%m){'[xt]', ','} | WARN:text   ,e,,
+          log4j2  | %d{ss.nnnnnnnnn} %d{DEFAULT_MICROS} | 00.789123456 2026-01-20 12:00:00,789123
+          log4j2  | %X %level{lowerCase=true} %p{WARN=WARNING} %p{length=1} | {} warn WARNING W
+          log4j2  | %c{1.2.*} %threadPriority %equals{%marker}{}{-}%map | i.ca.server.kafka.log.PartitionLog 5 -
+          logback | %d{uuuu ss.SSSSSS nnnnnnnnn} %contextName | 2026 00.789000 789000000 default
+          logback | %d{xxx, UTC}                       | +00:00
           """)
   void patternsHaveTheirDialectsMeaning(String dialect, String pattern, String line)
       throws IOException {
     assertEquals(List.of(), usePattern(dialect, pattern));
 
-    write("text", NOON_MS);
+    write("text", Instant.ofEpochMilli(NOON_MS).plusNanos(789_123_456));
 
     assertEquals(line, text("log").strip());
   }
 
-  @Test
-  void callerIsTheCodeThatLogs() throws IOException {
-    usePattern("log4j", "%C{1}.%M;");
+  @ParameterizedTest
+  @CsvSource({"log4j, 1", "log4j2, 1", "logback, 0"})
+  void callerIsTheCodeThatLogs(String dialect, int length) throws IOException {
+    usePattern(dialect, "%C{" + length + "}.%M%X{myid};");
+    bridge.identify(apache, Map.of("myid", "7"));
 
     logger("Node").info("plain");
     logger("Node").info("{}", "escaped\n");
 
-    assertEquals("LogConfigTest.callerIsTheCodeThatLogs;".repeat(2), text("log"));
+    assertEquals("LogConfigTest.callerIsTheCodeThatLogs7;".repeat(2), text("log"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"log4j", "log4j2", "logback"})
   void usersTextStaysText(String dialect) throws IOException {
-    usePattern(dialect, "{\"m\":\"%m\",\"e\":\"%ex{1}\"}%n");
+    usePattern(dialect, "{\"m\":\"%m\",\"e\":\"%throwable\"}%n");
     String text = "a\n\",\"b\":\"${sys:out} %p";
 
-    logger("Node").warn("{}", text, new IOException("x\ny"));
+    logger("Node").warn("{}", text, frameless(new IOException("x\n\"y")));
     context.getLogger("some.library").warn(text);
 
     String start = "{\"m\":\"a\\\\n\\\",\\\"b\\\":\\\"${sys:out} %p\",\"e\":\"";
-    assertEquals(start + "java.io.IOException: x\\\\ny\\n\"}\n" + start + "\"}\n", text("log"));
+    assertEquals(start + "java.io.IOException: x\\\\n\\\"y\\n\"}\n" + start + "\"}\n", text("log"));
   }
 
   @Test
-  void appendersThatShareAFileRollItOnce() throws IOException {
-    String appender =
-        """
-        log4j.appender.@=org.apache.log4j.RollingFileAppender
-        log4j.appender.@.File=${out}/log
-        log4j.appender.@.MaxFileSize=2
-        log4j.appender.@.MaxBackupIndex=2
-        log4j.appender.@.layout=org.apache.log4j.PatternLayout
-        log4j.appender.@.layout.ConversionPattern=@%m
-        """;
-    use(
-        "log4j.properties",
-        "log4j.rootLogger=INFO,a,b\n" + appender.replace("@", "a") + appender.replace("@", "b"));
+  void fieldThatAJsonPatternEscapesItselfIsEscapedOnce() throws IOException {
+    usePattern("log4j2", "{\"a\":\"%enc{%m}{JSON}\"%notEmpty{,\"b\":\"%.1m\"}}");
 
-    write("1", NOON_MS);
-    write("2", NOON_MS);
+    logger("Node").warn("x\"");
 
-    assertEquals(Map.of("log", "b2", "log.1", "a2", "log.2", "b1"), files());
-  }
-
-  @Test
-  void dailyFileRollsByItsDatePatternAlsoAfterARestart() throws IOException {
-    old("log", NOON_MS - 2 * HOUR_MS);
-    use(
-        "log4j.properties",
-        """
-        log4j.rootLogger=INFO, a
-        log4j.appender.a=org.apache.log4j.DailyRollingFileAppender
-        log4j.appender.a.File=${out}/log
-        log4j.appender.a.DatePattern='.'yyyy-MM-dd-HH
-        log4j.appender.a.layout=org.apache.log4j.PatternLayout
-        log4j.appender.a.layout.ConversionPattern=%m
-        """);
-
-    write("1", NOON_MS);
-    write("2", NOON_MS + HOUR_MS);
-    write("3", NOON_MS + HOUR_MS - 1);
-
-    assertEquals(
-        Map.of("log", "23", "log.2026-01-20-12", "1", "log.2026-01-20-10", "old"), files());
-  }
-
-  @Test
-  void log4j2NumbersUpwardsCompressesAndDeletesOnlyItsOwnArchives() throws IOException {
-    old("log-01-10-1.gz", NOON_MS - 240 * HOUR_MS);
-    old("log-01-10-keep", NOON_MS - 240 * HOUR_MS);
-    List<String> warnings =
-        use(
-            "log4j2.yaml",
-            """
-            Configuration:
-              Appenders:
-                RollingFile:
-                  name: a
-                  fileName: ${sys:out}/log
-                  filePattern: ${sys:out}/log-%d{MM-dd}-%i.gz
-                  PatternLayout: {pattern: "%m"}
-                  Policies:
-                    TimeBasedTriggeringPolicy: {interval: 1, modulate: true}
-                    SizeBasedTriggeringPolicy: {size: 1 B}
-                  DefaultRolloverStrategy:
-                    max: 2
-                    Delete:
-                      basePath: ${sys:out}
-                      IfFileName: {glob: "log-*"}
-                      IfLastModified: {age: P7D}
-              Loggers:
-                Root: {level: info, AppenderRef: {ref: a}}
-            """);
-
-    Stream.of("1", "2", "3", "4").forEach(text -> write(text, NOON_MS));
-
-    assertEquals(List.of(), warnings);
-    assertEquals(
-        Map.of("log", "4", "log-01-20-1.gz", "2", "log-01-20-2.gz", "3", "log-01-10-keep", "old"),
-        files());
+    assertEquals("{\"a\":\"x\\\"\",\"b\":\"\\\"\"}", text("log"));
   }
 
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-          basePath: @, IfLastModified: {age: 36h}                             | 19    | false
-          basePath: @, IfFileName: {glob: "*.gz", IfLastModified: {age: 36h}} | 17 18 19 | false
-          basePath: @/gc, IfLastModified: {age: 36h}                          | 17 18 19 | false
-          basePath: @/.., IfLastModified: {age: 36h}                          | 17 18 19 | false
-          basePath: @/.., maxDepth: 2, IfFileName: {regex: ".*/log-1[78]"}    | 19    | false
-          basePath: @, IfAny: {IfLastModified: {age: 9d}, IfAccumulatedFileCount: {exceeds: 2}} | 18 19 | false
-          basePath: @, IfLastModified: {age: 36h, IfAny: {IfAccumulatedFileSize: {exceeds: 1 GB}, IfAccumulatedFileCount: {exceeds: 1}}} | 18 19 | false
-          basePath: @, IfLastModified: {age: 30}                              | 17 18 19 | true
-          basePath: @, IfLastModified: {age: 36h}, IfMine: {}                 | 17 18 19 | true
-          """)
-  void deleteRemovesNoArchiveThatLog4j2Keeps(String delete, String kept, boolean warns)
-      throws IOException {
-    for (int day = 17; day < 20; day++) {
-      old("log-" + day, NOON_MS - (20 - day) * 24L * HOUR_MS);
+  @CsvSource({
+    "log4j, %m%n",
+    "log4j2, %m%n",
+    "log4j2, %m%n%xEx",
+    "logback, %m%n",
+    "logback, %m%n%rEx"
+  })
+  void everyMessageOfAStackTraceIsEscaped(String dialect, String pattern) throws IOException {
+    usePattern(dialect, pattern);
+    Exception cause = new IOException("clean");
+    Exception cyclic = new IllegalStateException("a\nforged", cause);
+    cause.initCause(cyclic);
+    cause.addSuppressed(new IOException("b\nforged"));
+
+    context.getLogger("some.library").warn("failed", cyclic);
+    // Only its toString() has the line break.
+    logger("Node").warn("failed", new SAXParseException("clean", "c\nforged", null, 1, 1));
+
+    String log = text("log");
+    assertFalse(log.contains("\nforged"), log);
+    for (String start : List.of("java.lang.IllegalStateException: a", "IOException: b", ": c")) {
+      assertTrue(log.contains(start + "\\nforged"), log);
     }
+    assertTrue(log.contains("everyMessageOfAStackTraceIsEscaped"), log);
+  }
 
-    List<String> warnings =
-        useRolling(
-            "log-%d{dd}",
-            "DefaultRolloverStrategy: {Delete: {" + delete.replace("@", out.toString()) + "}}");
-
-    assertEquals(warns, !warnings.isEmpty(), warnings::toString);
-    assertEquals("log " + kept, String.join(" ", files().keySet()).replace("log-", ""));
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "log4j.properties",
+        "log4j.xml",
+        "log4j2.yaml",
+        "log4j2.properties",
+        "log4j2.xml",
+        "logback.xml"
+      })
+  void stalledConsoleBehindANonBlockingQueueStopsNobody(String name) throws IOException {
+    CompletableFuture<Boolean> stalled = new CompletableFuture<>();
+    CompletableFuture<Boolean> released = new CompletableFuture<>();
+    PrintStream collector =
+        new PrintStream(
+            new OutputStream() {
+              @Override
+              public void write(int b) {
+                stalled.complete(true);
+                released.join();
+              }
+            },
+            true,
+            UTF_8);
+    assertEquals(List.of(), use(name, NON_BLOCKING.getOrDefault(name, "")));
+    PrintStream stdout = System.out;
+    PrintStream stderr = System.err;
+    System.setOut(collector);
+    System.setErr(collector);
+    try {
+      assertTimeoutPreemptively(
+          Await.scaledTimeout(30),
+          () -> {
+            logger("Node").error("first");
+            stalled.get();
+            for (int i = 0; i < 20; i++) {
+              logger("Node").error("more");
+            }
+            LogNotices.print("the queue is full");
+          });
+    } finally {
+      released.complete(true);
+      System.setOut(stdout);
+      System.setErr(stderr);
+    }
   }
 
   @Test
-  void fileThatIsMovedDeletedOrTruncatedIsFollowed() throws IOException {
-    useRolling("log.%i", "append: false, SizeBasedTriggeringPolicy: {size: 4}");
-    Path log = out.resolve("log");
-    write("old", NOON_MS);
-    Files.move(log, out.resolve("moved"));
-    write("new", NOON_MS + 1000);
-    assertEquals("new", text("log"));
-    Files.delete(log);
-    write("long", NOON_MS + 2000);
-    assertEquals("long", text("log"));
-    Files.write(log, new byte[0]);
-    write("last", NOON_MS + 3000);
+  void asynchronousLoggerWritesItsQueueWhenItIsClosed() throws IOException {
+    use(
+        "log4j2.xml",
+        """
+        <Configuration><Appenders><File name="a" fileName="${sys:out}/log" immediateFlush="false"/></Appenders>
+        <Loggers><AsyncRoot level="info"><AppenderRef ref="a"/></AsyncRoot></Loggers></Configuration>
+        """);
 
-    assertEquals(Map.of("log", "last", "moved", "old"), files());
+    Collections.nCopies(100, "line").forEach(logger("Node")::info);
+
+    assertEquals(Map.of("log", "line\n".repeat(100)), files());
   }
 
   @Test
-  void serversThatShareALoggingFileDoNotReplaceEachOthersArchive() throws IOException {
-    useRolling("log.%d{HH}", "TimeBasedTriggeringPolicy: {interval: 1}");
-    write("1", NOON_MS);
-    Files.move(out.resolve("log"), out.resolve("log.12"));
-    old("log", NOON_MS + HOUR_MS);
+  void log4j2RollsCompressesAndDeletes() throws IOException {
+    old("log-other");
+    use(
+        "log4j2.yaml",
+        """
+        Configuration:
+          Appenders:
+            RollingFile:
+              name: a
+              fileName: ${sys:out}/log
+              filePattern: ${sys:out}/log-%i.gz
+              PatternLayout: {pattern: "%m"}
+              SizeBasedTriggeringPolicy: {size: 1}
+              DefaultRolloverStrategy:
+                max: 2
+                Delete: {basePath: "${sys:out}", IfLastModified: {age: P7D}}
+          Loggers:
+            Root: {level: info, AppenderRef: {ref: a}}
+        """);
 
-    write("2", NOON_MS + HOUR_MS + 1000);
+    Stream.of("11", "22", "33", "44").forEach(logger("Node")::info);
 
-    assertEquals(Map.of("log", "old2", "log.12", "1"), files());
+    assertEquals(Map.of("log", "44", "log-1.gz", "22", "log-2.gz", "33"), files());
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX)
-  void fullDiskLeavesNoPartialArchiveAndDoesNotStopRetention() throws IOException {
-    old("log.09.gz", NOON_MS - 3 * HOUR_MS);
-    Files.createSymbolicLink(out.resolve("log.12.tmp"), Path.of("/dev/full"));
-    useRolling(
-        "log.%d{HH}.gz",
-        "TimeBasedTriggeringPolicy: {interval: 1}, DefaultRolloverStrategy:"
-            + " {Delete: {basePath: \"${sys:out}\", IfLastModified: {age: 210m}}}");
+  void logConfigOfAProgramRollsAndDeletesOnlyItsArchives() throws IOException {
+    old("log-1999-1.gz");
+    old("log-1999-keep");
+    ArchivePattern pattern = new ArchivePattern(out + "/log-%d{yyyy, UTC}-%i.gz");
+    var rollover =
+        new LogConfig.Rollover(
+            pattern, true, 1, false, 1, 2, true, ArchiveRetention.olderThan(HOUR_MS));
+    var output =
+        new LogConfig.Output(
+            Set.of(Level.INFO),
+            (event, logger) -> event.getFormattedMessage(),
+            new LogConfig.FileTarget(out.resolve("log"), true, rollover));
+    LogConfig config =
+        new LogConfig(
+            dir, Map.of("root", new LogConfig.Route(null, List.of(output), true)), 0, List.of());
+    bridge.route(new LogConfigAdapter().open(config, problems), null);
 
-    write("1", NOON_MS);
-    write("2", NOON_MS + HOUR_MS);
+    Stream.of("11", "22", "33", "44").forEach(logger("Node")::info);
+    logger("Node").warn("of another level");
 
-    router.stop();
-    assertFalse(Files.exists(out.resolve("log.12.tmp")));
-    assertEquals(Map.of("log", "2", "log.12", "1"), files());
+    assertEquals(List.of("44", "old", "33", "22"), List.copyOf(files().values()));
+    assertEquals(Duration.ofDays(366), pattern.period());
+    assertTrue(pattern.hasIndex());
   }
 
   @Test
-  void misspeltSettingOfAYamlAppenderIsNamed() throws IOException {
-    assertEquals(List.of("line 4: apend is not supported"), useRolling("log.%i", "apend: false"));
-  }
-
-  @Test
-  void policyOfLog4jsExtrasMayNameTheFile() throws IOException {
+  void whatIsMissingIsNamedAndTheRestApplies() throws IOException {
     use(
         "log4j.properties",
         """
-        log4j.rootLogger=INFO, a
+        log4j.rootLogger=INFO, jms, a, typo, unwritable
+        log4j.logger.kafka=INFO, a
+        log4j.appender.jms=org.apache.log4j.net.JMSAppender
         log4j.appender.a=org.apache.log4j.rolling.RollingFileAppender
         log4j.appender.a.RollingPolicy=org.apache.log4j.rolling.TimeBasedRollingPolicy
         log4j.appender.a.RollingPolicy.ActiveFileName=${out}/log
-        log4j.appender.a.RollingPolicy.FileNamePattern=${out}/log.%d{HH}.gz
-        log4j.appender.a.layout=org.apache.log4j.PatternLayout
-        log4j.appender.a.layout.ConversionPattern=%m
+        log4j.appender.a.layout=org.apache.log4j.SimpleLayout
+        log4j.appender.unwritable=org.apache.log4j.FileAppender
+        log4j.appender.unwritable.File=${out}/log/below
         """);
 
-    write("1", NOON_MS);
-    write("2", NOON_MS + HOUR_MS);
-
-    assertEquals(Map.of("log", "2", "log.12.gz", "1"), files());
-  }
-
-  @Test
-  void archivesMayGoIntoADirectoryForEachMonth() throws IOException {
-    assertEquals(
-        List.of(), useRolling("$${date:yyyy-MM}/log.%i", "SizeBasedTriggeringPolicy: {size: 1}"));
-
-    Stream.of("1", "2", "3").forEach(text -> write(text, NOON_MS));
-
-    assertEquals("12", text("2026-01/log.1") + text("2026-01/log.2"));
-  }
-
-  @Test
-  void sizeLimitWithoutAnIndexReplacesNoArchive() throws IOException {
-    List<String> warnings =
-        use(
-            "logback.xml",
-            """
-            <configuration><appender name="a" class="ch.qos.logback.core.rolling.RollingFileAppender">
-              <file>${out}/log</file><encoder><pattern>%m</pattern></encoder>
-              <rollingPolicy class="ch.qos.logback.core.rolling.TimeBasedRollingPolicy">
-                <fileNamePattern>${out}/log.%d</fileNamePattern><maxFileSize>1</maxFileSize>
-              </rollingPolicy>
-            </appender><root level="INFO"><appender-ref ref="a"/></root></configuration>
-            """);
-
-    Stream.of("1", "2", "3").forEach(text -> write(text, NOON_MS));
-
-    assertTrue(warnings.toString().contains("has no %i"), warnings::toString);
-    assertEquals(Map.of("log", "123"), files());
-  }
-
-  @Test
-  void logbackWritesUnderTheDateAndKeepsItsHistory() throws IOException {
-    old("log.2026-01-17", NOON_MS - 61 * HOUR_MS);
-    old("log.2026-01-19", NOON_MS - 13 * HOUR_MS);
-    use(
-        "logback.xml",
-        """
-        <configuration><appender name="a" class="ch.qos.logback.core.rolling.RollingFileAppender">
-          <rollingPolicy class="ch.qos.logback.core.rolling.TimeBasedRollingPolicy">
-            <fileNamePattern>${out}/log.%d</fileNamePattern><maxHistory>2</maxHistory>
-          </rollingPolicy><encoder><pattern>%m</pattern></encoder>
-        </appender><root level="INFO"><appender-ref ref="a"/></root></configuration>
-        """);
-
-    write("1", NOON_MS);
-    write("2", NOON_MS + 12 * HOUR_MS);
+    logger("Node").info("once");
 
     assertEquals(
-        Map.of("log.2026-01-19", "old", "log.2026-01-20", "1", "log.2026-01-21", "2"), files());
+        Set.of(
+            "there is no appender typo",
+            "org.apache.log4j.net.JMSAppender is ignored, because JNDI is off",
+            "org.apache.log4j.rolling.RollingFileAppender is not available. Add its jars to CLASSPATH",
+            "the appender unwritable cannot write its file"),
+        Set.copyOf(problems));
+    assertEquals("INFO - once\n", text("log"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "log4j.properties, org.apache.log4j.PatternLayout, net.logstash.log4j.JSONEventLayoutV1",
+    "log4j.xml, org.apache.log4j.PatternLayout, net.logstash.log4j.JSONEventLayoutV1",
+    "log4j2.xml, PatternLayout, JsonTemplateLayout",
+    "log4j2.yaml, PatternLayout, EcsLayout",
+    "logback.xml, <encoder>, <encoder class=\"net.logstash.logback.encoder.LogstashEncoder\">"
+  })
+  void jsonLayoutWithoutItsJarStillWritesJson(String name, String plain, String json)
+      throws IOException {
+    use(name, ROUTING.getOrDefault(name, "").replace(plain, json));
+
+    logger("Node").warn("a\"b");
+
+    assertTrue(problems.get(0).endsWith("Add its jars to CLASSPATH"), problems::toString);
+    assertTrue(
+        files()
+            .getOrDefault("main", "")
+            .endsWith("Node\",\"message\":\"a\\\"b\",\"stack_trace\":\"\"}\n"),
+        text("main"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"log4j", "log4j2", "logback"})
+  void linesForAnUnwritableFileGoToTheFallback(String dialect) throws IOException {
+    Files.createFile(out);
+    assertFalse(usePattern(dialect, "%m").isEmpty());
+    ListAppender<ILoggingEvent> fallback = new ListAppender<>();
+    fallback.start();
+    bridge.route(bridge.outputs(), fallback);
+
+    logger("Node").info("kept");
+
+    assertEquals("[[INFO] kept]", fallback.list.toString());
   }
 
   @Test
-  void whatCannotBeHonouredIsNamedOnceAndTheRestApplies() throws IOException {
-    List<String> warnings =
-        use(
-            "log4j.properties",
-            """
-            log4j.rootLogger=INFO, net, a, typo
-            log4j.logger.kafka=LOUD, net
-            log4j.logger.kafka.server.KafkaApis=TRACE
-            log4j.appender.net=org.apache.log4j.net.SyslogAppender
-            log4j.appender.net.SyslogHost=localhost
-            log4j.appender.a=org.apache.log4j.RollingFileAppender
-            log4j.appender.a.File=${out}/log${nothing}
-            log4j.appender.a.MaxFileSize=huge
-            log4j.appender.a.MaxAge=3
-            log4j.appender.a.layout=org.apache.log4j.PatternLayout
-            log4j.appender.a.layout.ConversionPattern=%q%q%m${jndi:name}
-            """);
-    write("text", NOON_MS);
-
-    assertEquals(
-        List.of(
-            "line 4: the appender net is of an unsupported kind (org.apache.log4j.net.SyslogAppender)",
-            "line 7: ${nothing} is not defined",
-            "line 8: MaxFileSize huge is invalid (expected a number and a unit)",
-            "line 11: the look-up ${jndi:name} is not supported",
-            "line 10: %q is not supported in a pattern",
-            "line 1: there is no appender typo",
-            "line 2: LOUD is not a level",
-            "line 3: Castellan has no logger kafka.server.KafkaApis",
-            "line 9: MaxAge is not supported"),
-        warnings);
-    assertEquals("text", text("log"));
+  void checkOpensNoLogFile() throws IOException {
+    for (Map.Entry<String, String> format : ROUTING.entrySet()) {
+      Path file = Files.writeString(dir.resolve(format.getKey()), format.getValue());
+      assertEquals(
+          List.of(),
+          LogSetup.check(Map.of("log4j.configuration", file.toString()), Map.of(), true));
+    }
+    assertFalse(Files.exists(out));
   }
 
   @ParameterizedTest
@@ -592,27 +635,25 @@ class LogConfigTest {
       quoteCharacter = '`',
       textBlock =
           """
-          logback.xml | <configuration>~<root>~</configuration> | 3 | root
-          logback.xml | ~<!DOCTYPE c [<!ENTITY e SYSTEM "other.txt">]>~<configuration/> | 2 | entity e
-          logback.xml | <configuration><include resource="logback.xml"/></configuration> | 1 | included
-          log4j.xml | <beans/> | 1 | <beans> is not the root element
-          log4j2.yaml | Configuration:~  Loggers: [~  a: b: c | 3 | flow sequence
-          log4j2.yaml | Configuration: &a~  Loggers: *a | 2 | nested
-          log4j2.yaml | Configuration: !!java.io.File [x] | 1 | tag
-          log4j.properties | log4j.rootLogger=INFO~a=\\u12 | 2 | Malformed
-          log4j.properties | a=${b}${b}~b=${a}~log4j.rootLogger=${a} | 3 | refer to themselves
-          log4j.properties | ~log4j.rootLogger=${a | 2 | no closing brace
-          log4j.properties | broker.id=1 | 1 | no logger
+          logback.xml | <configuration>~<root>~</configuration> | , line 3: .*root.*
+          logback.xml | <configuration><include resource="logback.xml"/></configuration> | : more than 16 .*
+          log4j.xml | <beans/> | : <beans> is not the root element.*
+          log4j2.yaml | Configuration:~  Loggers: [~  a: b: c | , line 3: .*
+          log4j2.yaml | Configuration: &a~  Loggers: *a | : .*no logger
+          log4j2.yaml | Configuration: !!java.io.File [x] | : .*no logger
+          log4j2.json | {"Configuration": | : .*end-of-input.*
+          log4j.properties | log4j.rootLogger=INFO~a=\\u12 | : .*Malformed.*
+          log4j.properties | a=${b}${b}~b=${a}~log4j.rootLogger=${a} | : .*refer to themselves
+          log4j.properties | ~log4j.rootLogger=${a | : .*no closing brace.*
+          log4j.properties | name=empty | : .*no logger
           """)
-  void fileThatCannotBeParsedGetsItsNameLineAndCause(
-      String name, String text, int line, String cause) {
+  void fileThatCannotBeParsedGetsItsNameAndCause(String name, String text, String cause) {
     String message =
         String.valueOf(
             assertThrows(LogConfigException.class, () -> use(name, text.replace('~', '\n')))
                 .getMessage());
 
-    assertTrue(message.startsWith(dir.resolve(name) + ", line " + line + ": "), message);
-    assertTrue(message.contains(cause), message);
+    assertTrue(message.matches(Pattern.quote(dir.resolve(name).toString()) + cause), message);
   }
 
   @ParameterizedTest
@@ -644,38 +685,39 @@ class LogConfigTest {
     assertNull(LogConfigFinder.find(Map.of(), Map.of(), true, warnings::add));
   }
 
-  /** Only Logback's own reader has colors, so without a warning about them it reads the file. */
+  /** The second column is the file {@code part}, and the third the expected problem. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          <!-- no JNDI, no url= -->                           |                                 | true
-          <include url="file:@/in%20c.xml"/>                  |                                 | true
-          <include url="file://127.0.0.1/in.xml"/>            |                                 | false
-          <include file="@/in c.xml"/>                        | <include url="http://127.0.0.1:1/"/> | false
-          <include file="@/in c.xml"/>                        | <insertFromJNDI as="b"/>        | false
-          <if><then><include file="@/in c.xml"/></then></if>  | <insertFromJNDI as="b"/>        | false
+          <configuration><propertiesConfigurator url="http://@/a.properties"/></configuration> | - | no local file
+          <configuration><include resource="part"/></configuration> | <included><include url="http://@/"/></included> | no local file
+          <configuration><if condition="true"><then/><else><include resource="part"/></else></if></configuration> | <included><insertFromJNDI env-entry-name="ldap://@/a" as="b"/></included> | JNDI is off
+          <!DOCTYPE c SYSTEM "http://@/" [<!ENTITY e SYSTEM "http://@/">]><configuration>&e;</configuration> | - | disallowed
+          <!DOCTYPE c SYSTEM "http://@/" [<!ENTITY e SYSTEM "http://@/">]><log4j:configuration>&e;</log4j:configuration> | - | []
+          <Configuration><x:include xmlns:x="http://www.w3.org/2001/XInclude" href="part"/></Configuration> | <include xmlns="http://www.w3.org/2001/XInclude" href="http://@/"/> | not a local file
+          <Configuration><Loggers><Root><AppenderRef ref="${jndi:ldap://@/a}"/></Root></Loggers></Configuration> | - | ${jndi:
+          <Configuration><ScriptFilter><ScriptFile name="a" path="http://@/a.js"/></ScriptFilter><Loggers><Root/></Loggers></Configuration> | - | scripts are off
           """)
-  void logbackReadsAFileOnlyIfItStaysOffTheNetwork(
-      String element, @Nullable String included, boolean byLogback) throws IOException {
-    Files.writeString(
-        dir.resolve("in c.xml"), "<included>" + Objects.toString(included, "") + "</included>");
-    Path file =
-        Files.writeString(
-            dir.resolve("my log.xml"),
-            """
-            <configuration>%s<appender name="a" class="ch.qos.logback.core.ConsoleAppender">
-              <encoder><pattern>%%red(%%m)</pattern></encoder>
-            </appender><root><appender-ref ref="a"/></root></configuration>
-            """
-                .formatted(element.replace("@", dir.toString())));
+  void nothingIsLookedUpOnTheNetwork(String xml, String part, String problem) throws IOException {
+    try (ServerSocketChannel server = ServerSocketChannel.open()) {
+      server
+          .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+          .configureBlocking(false);
+      String address = "localhost:" + server.socket().getLocalPort();
+      Files.writeString(dir.resolve("part"), part.replace("@", address));
 
-    List<String> warnings =
-        LogSetup.check(Map.of(Logging.LOGBACK_PROPERTY, file.toUri().toString()), Map.of(), false);
+      try {
+        assertTimeoutPreemptively(
+            Await.scaledTimeout(30), () -> use("log.xml", xml.replace("@", address)));
+      } catch (LogConfigException e) {
+        problems.add(String.valueOf(e.getMessage()));
+      }
 
-    assertEquals(byLogback, warnings.isEmpty(), warnings::toString);
-    assertEquals(!byLogback, warnings.toString().contains("colors"), warnings::toString);
+      assertNull(server.accept());
+      assertTrue(problems.toString().contains(problem), problems::toString);
+    }
   }
 
   @ParameterizedTest
@@ -711,20 +753,6 @@ class LogConfigTest {
 
     assertEquals(Level.WARN, logger("kafka.network.KafkaConnection").getEffectiveLevel());
     assertEquals(Level.ERROR, logger("zk.ZooKeeperServer").getEffectiveLevel());
-  }
-
-  private List<String> useRolling(String archives, String settings) throws IOException {
-    return use(
-        "log4j2.yaml",
-        """
-        Configuration:
-          Appenders:
-            RollingFile: {name: a, fileName: "${sys:out}/log", filePattern: "${sys:out}/%s",
-              PatternLayout: {pattern: "%%m"}, %s}
-          Loggers:
-            Root: {level: info, AppenderRef: {ref: a}}
-        """
-            .formatted(archives, settings));
   }
 
   private List<String> usePattern(String dialect, String pattern) throws IOException {
@@ -767,34 +795,35 @@ class LogConfigTest {
   /** Applies a file, and returns its warnings. */
   private List<String> use(String name, String text) throws IOException {
     Path file = Files.writeString(dir.resolve(name), text);
-    LogConfig config = LogConfigReader.read(file, Map.of("out", out.toString()), Map.of());
-    assertEquals(List.of(), router.route(config.loggers(), apache, NOON_MS));
-    Map<String, Level> configured = new HashMap<>();
-    config
-        .loggers()
-        .forEach((logger, route) -> configured.compute(logger, (k, v) -> route.level()));
-    levels.replace(configured);
-    return config.warnings();
+    LogOutputs outputs = LoggingFile.parse(file, problems::add).open();
+    bridge.route(outputs, null);
+    levels.replace(LoggerLevels.of(outputs));
+    return problems;
   }
 
   private Logger logger(String name) {
     return context.getLogger(SERVER + name);
   }
 
-  private void write(String text, long timeMs) {
+  private void write(String text, Instant time) {
     Logger logger = logger("kafka.log.PartitionLog");
     LoggingEvent event = new LoggingEvent(Logger.FQCN, logger, Level.WARN, text, null, null);
-    event.setTimeStamp(timeMs);
+    event.setInstant(time);
     logger.callAppenders(event);
   }
 
-  private void old(String name, long timeMs) throws IOException {
+  private static Exception frameless(Exception exception) {
+    exception.setStackTrace(new StackTraceElement[0]);
+    return exception;
+  }
+
+  private void old(String name) throws IOException {
     Path file = Files.writeString(Files.createDirectories(out).resolve(name), "old");
-    Files.setLastModifiedTime(file, FileTime.fromMillis(timeMs));
+    Files.setLastModifiedTime(file, FileTime.fromMillis(0));
   }
 
   private Map<String, String> files() throws IOException {
-    router.stop();
+    close();
     Map<String, String> files = new TreeMap<>();
     try (Stream<Path> paths = Files.list(out)) {
       for (String name : paths.map(path -> path.toFile().getName()).toList()) {

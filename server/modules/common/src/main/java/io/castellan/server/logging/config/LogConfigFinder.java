@@ -1,6 +1,5 @@
 package io.castellan.server.logging.config;
 
-import io.castellan.server.logging.Logging;
 import java.io.File;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -71,14 +70,6 @@ public final class LogConfigFinder {
       }
     }
     return null;
-  }
-
-  /** Returns the file that {@code -Dlogback.configurationFile} names, or null. */
-  static @Nullable Path findLogbacks(Map<String, String> properties) {
-    String value = properties.get(Logging.LOGBACK_PROPERTY);
-    return value == null
-        ? null
-        : findNamed(Logging.LOGBACK_PROPERTY, value, directories(properties), warning -> {});
   }
 
   private static List<File> directories(Map<String, String> properties) {

@@ -1,28 +1,38 @@
 package io.castellan.server.logging.config;
 
-import io.castellan.server.logging.LogConfig;
+import io.castellan.server.logging.ApacheLoggers;
+import io.castellan.server.logging.LogNotices;
+import io.castellan.server.logging.LogOutputs;
 import io.castellan.server.logging.Logging;
+import io.castellan.server.logging.ProcessLog;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies a process's logging file, if it has one, and again after a change if the file says so.
  */
 public final class LogSetup {
-  private final Path file;
-  private final Map<String, String> properties;
-  private final Map<String, String> environment;
-  private List<Long> version = List.of();
+  private static final long MIN_RELOAD_MS = 1000;
 
-  private LogSetup(Path file, Map<String, String> properties, Map<String, String> environment) {
+  private final Path file;
+
+  /** The time and size of the file and of those that it includes, when they were last read. */
+  private final Map<File, List<Long>> versions = new HashMap<>();
+
+  /** Collects the problems while the file is loaded. At other times they are printed. */
+  private volatile @Nullable Set<String> collected;
+
+  private LogSetup(Path file) {
     this.file = file;
-    this.properties = properties;
-    this.environment = environment;
   }
 
   /**
@@ -35,12 +45,8 @@ public final class LogSetup {
       Map<String, String> properties, Map<String, String> environment, boolean kafka) {
     List<String> warnings = new ArrayList<>();
     Path file = find(properties, environment, kafka, warnings);
-    List<String> underLogback = warningsUnderLogback(file, properties, environment);
-    if (file != null && underLogback != null) {
-      Logging.leaveToLogback(file);
-      warnings.addAll(summary(file, underLogback));
-    } else if (file != null) {
-      new LogSetup(file, properties, environment).start();
+    if (file != null) {
+      new LogSetup(file).start();
     }
     for (String warning : warnings) {
       Logging.warn(warning);
@@ -48,7 +54,7 @@ public final class LogSetup {
   }
 
   /**
-   * Returns the warnings that {@link #apply} would log, and opens no log file.
+   * Returns those warnings of {@link #apply} that show without opening a log file.
    *
    * @throws LogConfigException if the file cannot be parsed
    */
@@ -56,14 +62,10 @@ public final class LogSetup {
       Map<String, String> properties, Map<String, String> environment, boolean kafka) {
     List<String> warnings = new ArrayList<>();
     Path file = find(properties, environment, kafka, warnings);
-    List<String> underLogback = warningsUnderLogback(file, properties, environment);
     if (file != null) {
-      warnings.addAll(
-          summary(
-              file,
-              underLogback != null
-                  ? underLogback
-                  : LogConfigReader.read(file, properties, environment).warnings()));
+      Set<String> problems = new LinkedHashSet<>();
+      LoggingFile.parse(file, problems::add);
+      warnings.addAll(summary(file, problems));
     }
     return warnings;
   }
@@ -86,51 +88,68 @@ public final class LogSetup {
     return LogConfigFinder.find(properties, environment, kafka, warnings::add);
   }
 
-  /**
-   * Returns null unless Logback must read the file itself. All that it supports works in a file
-   * that {@code -Dlogback.configurationFile} names, which is public API, except look-ups.
-   */
-  private static @Nullable List<String> warningsUnderLogback(
-      @Nullable Path file, Map<String, String> properties, Map<String, String> environment) {
-    try {
-      return file != null && file.equals(LogConfigFinder.findLogbacks(properties))
-          ? LogConfigReader.warningsUnderLogback(file, properties, environment)
-          : null;
-    } catch (LogConfigException e) {
-      return null; // Loading it reports the cause.
-    }
-  }
-
-  private static List<String> summary(Path file, List<String> problems) {
+  private static List<String> summary(Path file, Set<String> problems) {
     return problems.isEmpty()
         ? List.of()
         : List.of(file + " applies in part: " + String.join("; ", problems));
   }
 
   private void start() {
+    versions.put(file.toFile(), List.of());
     long reloadMs = loadIfChanged();
     if (reloadMs > 0) {
-      Logging.repeat(reloadMs, this::loadIfChanged);
+      Logging.repeat(Math.max(MIN_RELOAD_MS, reloadMs), this::loadIfChanged);
     }
   }
 
   /** Returns how often the loaded file wants to be checked, or 0. */
   private long loadIfChanged() {
-    File source = file.toFile();
-    List<Long> current = List.of(source.lastModified(), source.length());
-    if (current.equals(version)) {
+    Map<File, List<Long>> former = Map.copyOf(versions);
+    versions.replaceAll((source, version) -> version(source));
+    if (versions.equals(former)) {
       return 0;
     }
-    version = current;
+    Set<String> problems = new CopyOnWriteArraySet<>();
+    collected = problems;
     try {
-      LogConfig config = LogConfigReader.read(file, properties, environment);
-      List<String> problems = new ArrayList<>(config.warnings());
-      problems.addAll(Logging.use(config));
+      LoggingFile parsed = LoggingFile.parse(file, this::report);
+      LogOutputs outputs = parsed.open();
+      parsed.includes().forEach(source -> versions.putIfAbsent(source, version(source)));
+      ProcessLog.use(file, outputs, !problems.isEmpty());
+      summary(file, problems).forEach(LogNotices::print);
+      problems.addAll(absentLoggers(outputs));
       summary(file, problems).forEach(Logging::warn);
-      return config.reloadMs();
-    } catch (LogConfigException e) {
-      Logging.error("The logging file is ignored. " + e.getMessage());
+      return parsed.reloadMs();
+    } catch (RuntimeException | LinkageError | StackOverflowError e) {
+      Logging.error("The logging file is ignored. " + LogConfigException.of(file, e).getMessage());
       return 0;
+    } finally {
+      collected = null;
     }
+  }
+
+  private void report(String problem) {
+    Set<String> problems = collected;
+    if (problems == null) {
+      LogNotices.print(problem);
+    } else {
+      problems.add(problem);
+    }
+  }
+
+  /** Names the loggers of Apache's from which the operator expects details in vain. */
+  private static List<String> absentLoggers(LogOutputs outputs) {
+    ApacheLoggers apache = new ApacheLoggers(true);
+    return outputs.loggers().entrySet().stream()
+        .filter(logger -> String.valueOf(logger.getValue().level()).matches("DEBUG|TRACE|ALL"))
+        .map(Map.Entry::getKey)
+        // Confluent's images still turn on a class of the Scala producer, which Kafka 2.0 removed.
+        .filter(name -> apache.lacks(name) && !name.startsWith("kafka.producer."))
+        .map(name -> "Castellan has no logger " + name)
+        .toList();
+  }
+
+  private static List<Long> version(File source) {
+    return List.of(source.lastModified(), source.length());
   }
 }

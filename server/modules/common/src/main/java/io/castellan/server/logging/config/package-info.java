@@ -1,11 +1,14 @@
 /**
- * Finds an operator's {@code logback.xml}, {@code log4j.properties} or Log4j 2 file, and reads it
- * into a {@code LogConfig}. Each syntax becomes a tree of {@code LogElement}s, and whatever no
- * reader has asked that tree for is reported as unsupported.
+ * Finds an operator's logging file, and has the library for which it was written apply it: Logback,
+ * reload4j or Log4j 2. Patterns, rolling and queues are the library's, which loads only for such a
+ * file.
  *
- * <p>The files are data. Logback's own XML reader and Log4j are not used, because they create the
- * classes that a file names and follow its URLs and JNDI names, and because Logback would take
- * neither of Log4j's pattern languages.
+ * <p>A file is adapted between parsing and opening: nothing in it may reach JNDI, a URL or a script
+ * engine, and a client's text may not end a JSON string. A library's own reloading would skip that
+ * step, so {@code LogSetup} watches the file.
+ *
+ * <p>Translating Log4j's files for Logback would save the jars, but the three pattern languages and
+ * ways of rolling differ in many details.
  */
 @NullMarked
 package io.castellan.server.logging.config;

@@ -1,0 +1,63 @@
+package io.castellan.server.logging;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** The outputs that this process has from its logging file, from the start to the exit. */
+public final class ProcessLog {
+  private static final int CLOSE_TIMEOUT_SECONDS = 2;
+
+  private ProcessLog() {}
+
+  /**
+   * Replaces the levels and outputs.
+   *
+   * @param faulty whether an appender may be missing, so that lines without one go to the console
+   */
+  public static synchronized void use(Path file, LogOutputs outputs, boolean faulty) {
+    LogBridge bridge = Logging.startBridge();
+    LoggerContext context = Logging.context();
+    Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
+    LogOutputs former = bridge.outputs();
+    bridge.route(outputs, faulty ? Logging.console(context) : null);
+    if (root.isAttached(bridge)) {
+      // Other threads may still be on their way into the former appenders.
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, context.getExecutorService())
+          .execute(former.closer());
+    } else {
+      root.detachAndStopAllAppenders();
+      root.addAppender(bridge);
+    }
+    Map<String, Level> levels = new HashMap<>(Logging.LIBRARY_LEVELS);
+    levels.putAll(LoggerLevels.of(outputs));
+    Logging.levels().replace(levels);
+    StartupProgress.configuredBy(file);
+  }
+
+  /** Repeats a line on standard error if a logging file applies, which may have hidden it. */
+  public static void showOnConsole(String message) {
+    if (Logging.bridge() != null) {
+      LogNotices.print(message);
+    }
+  }
+
+  /** Writes the queued lines before the process ends, but gives up on a stalled output. */
+  public static void close() {
+    LogBridge bridge = Logging.bridge();
+    if (bridge != null && bridge.isStarted()) {
+      bridge.stop();
+      CompletableFuture.runAsync(
+              bridge.outputs().closer(), Logging.context().getScheduledExecutorService())
+          .orTimeout(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .exceptionally(stalled -> null)
+          .join();
+    }
+    LogNotices.close();
+  }
+}
