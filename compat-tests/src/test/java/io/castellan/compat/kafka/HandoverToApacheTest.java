@@ -70,6 +70,8 @@ class HandoverToApacheTest {
         new KraftCluster(directory, KraftCluster.Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)) {
       cluster.add(KraftCluster.Roles.COMBINED, 1).add(KraftCluster.Roles.BROKER, 2);
       cluster.allowError(EXPECTED_ERRORS);
+      // A new node asks for the cluster id, in a request that needs 3.7.
+      cluster.allowError("DESCRIBE_CLUSTER.*\\n.*Direct-to-controller");
       cluster.format(KraftServer.CASTELLAN, "--release-version", metadataVersion);
       cluster.start(KraftServer.APACHE_4_4, 1);
       cluster.start(KraftServer.CASTELLAN, 2);
