@@ -3,7 +3,6 @@ package io.castellan.server.kafka.broker;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -280,7 +279,7 @@ class KraftBrokerTest {
     try (KraftNode node = KraftNode.start(config, (lane, cause) -> failures.add(cause))) {
       assertEquals(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, describeQuorumAs("alice"));
       assertEquals(ErrorCode.NONE, describeQuorumAs("root"));
-      assertFalse(node.hasQuorum());
+      assertEquals("the controller quorum has no leader", node.reasonNotReady());
     }
   }
 
