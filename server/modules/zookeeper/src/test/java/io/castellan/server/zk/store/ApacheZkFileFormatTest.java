@@ -57,6 +57,8 @@ class ApacheZkFileFormatTest {
   void writesSameTxnLogBytesAsApacheZooKeeper() throws Exception {
     List<LoggedTxn> txns = LongStream.rangeClosed(1, 30).mapToObj(TxnLogFixtures::create).toList();
     Path apache = Files.createDirectories(directory.resolve("apache"));
+    // This default is static, and another test's Apache server may have changed it.
+    FileTxnLog.setPreallocSize(64 << 20);
     FileTxnLog apacheLog = new FileTxnLog(apache.toFile());
     for (LoggedTxn txn : txns) {
       TxnLogEntry entry = SerializeUtils.deserializeTxn(bytes(txn));
