@@ -2,6 +2,7 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
+import io.castellan.server.config.LogDirLimits;
 import io.castellan.server.config.ReplicationSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
@@ -117,7 +118,7 @@ final class ReplicationService implements AutoCloseable {
 
   /** Returns the config and services that partitions need for replication. */
   ReplicationContext replicationContext() {
-    int recoveryTimeoutMs = config.settings().getInt("castellan.unclean.recovery.timeout.ms");
+    int recoveryTimeoutMs = LogDirLimits.of(config.settings()).recoveryTimeoutMs();
     return new ReplicationContext(
         config.replication().lagTimeMs(),
         brokerLiveness(),
