@@ -75,6 +75,34 @@ class StalledQuorumTest {
     }
   }
 
+  /** The leader with two followers stalls last, so its step down shows that syncLimit is over. */
+  @Test
+  @Tag("slow")
+  @RealTimers
+  void leaderThatNobodyCanReplaceKeepsServingWhileItsLogStalls() throws Exception {
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    try (TestEnsemble sole = new TestEnsemble(directory.resolve("sole"), 1, 0);
+        TestEnsemble bare = new TestEnsemble(directory.resolve("bare"), 3, 1);
+        TestEnsemble full = new TestEnsemble(directory.resolve("full"), 3, 0)) {
+      sole.with("standaloneEnabled", "false").with("syncLimit", "10").startAll();
+      bare.with("syncLimit", "10").start(2);
+      bare.start(3);
+      bare.start(4);
+      full.startAll();
+      long replaceable = full.awaitLeader();
+      try {
+        sole.stallLog(sole.awaitLeader(), disk);
+        bare.stallLog(bare.awaitLeader(), disk);
+        full.stallLog(replaceable, disk);
+        Await.strictly("the step down", () -> full.leader() != replaceable);
+        assertEquals(List.of(1L, 3L), List.of(sole.leader(), bare.leader()));
+      } finally {
+        disk.complete(null);
+      }
+      sole.create(1, "/later");
+    }
+  }
+
   private static RawZkClient connect(TestEnsemble ensemble, ScriptedZabFollower follower)
       throws IOException {
     RawZkClient client = new RawZkClient(ensemble.port(2));

@@ -286,7 +286,9 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
             connections.reportProgress(
                 connection -> pipeline.role().onTransferProgress(connection, nowMs()));
             pipeline.execute(pipeline.role().onTick(nowMs()));
-            if (txnLog.check() && pipeline.role().phase() == ZabPhase.BROADCAST) {
+            if (txnLog.check()
+                && pipeline.role().phase() == ZabPhase.BROADCAST
+                && !isIndispensableLeader()) {
               // The others commit without this server, whose unwritten transactions would pile up.
               // Its next election waits for the fsync, so it stays out until the disk responds.
               leave("the transaction log's disk has not responded within syncLimit");
@@ -294,6 +296,15 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
             tick(startGeneration, txnLog);
           }
         });
+  }
+
+  /** Nobody could take over from such a leader, and it can serve reads while its writes wait. */
+  private boolean isIndispensableLeader() {
+    return pipeline.role() instanceof ZabLeaderRole leader
+        && !config
+            .quorumConfig()
+            .quorumVerifier()
+            .isQuorum(leader.learners().syncedIds(Long.MIN_VALUE));
   }
 
   /** Starts serving clients once the leader is established and this server is synced. */

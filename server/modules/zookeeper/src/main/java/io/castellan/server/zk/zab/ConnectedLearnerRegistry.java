@@ -117,7 +117,7 @@ public final class ConnectedLearnerRegistry {
   }
 
   /** Returns the IDs of synced learners that were heard from at or after {@code sinceMs}. */
-  Set<Long> syncedIds(long sinceMs) {
+  public Set<Long> syncedIds(long sinceMs) {
     Set<Long> ids = new HashSet<>();
     for (ConnectedLearner learner : byConnection.values()) {
       if (learner.stage == ConnectedLearner.Stage.SYNCED && learner.lastHeardMs >= sinceMs) {
