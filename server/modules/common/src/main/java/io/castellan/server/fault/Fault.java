@@ -92,7 +92,7 @@ public enum Fault {
   TXN_LOG_MISSING(
       "The transaction log had reached zxid %s, but this server's data ends at %s, and its latest log is missing. Check dataLogDir and that its volume is mounted, and restart. If the log is lost for good, run %s"),
   WAITING_FOR_HISTORY(
-      "This server has lost transactions, and waits for a leader that has them. Start the other servers, or put its dataLogDir back and restart it. If too few servers with their logs are left to elect a leader, run %s"),
+      "This server has lost transactions, and waits for a leader that has them. Start the other servers, or put its dataLogDir back and restart it. If too few servers with their logs are left to elect a leader, run %s, but first on any waiting server whose data ends later. This server's ends at zxid %s"),
   TXN_LOG_GAP(
       "transactions %s to %s are missing between this log and %s. Restore dataDir and dataLogDir from one backup or, to resync while the other servers have a leader, %s"),
   TXN_LOG_DAMAGED(

@@ -4,12 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.castellan.server.logging.LoggerCapture;
+import io.castellan.server.zk.store.ZkDataDirLayout;
 import io.castellan.server.zk.store.ZkDirectoryReport;
 import io.castellan.testing.Await;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +68,73 @@ class LostLogVolumeTest {
       ensemble.start(3);
       assertEquals(3, ensemble.awaitLeader());
       assertEquals(List.of("early", "late"), ensemble.znodes(2));
+    }
+  }
+
+  @Test
+  void electionWithoutWritesLeavesTheEndOfTheLogKnown() throws Exception {
+    try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 0).withSeparateLogs()) {
+      writeWithServer2(ensemble, 3, "/early");
+      ensemble.start(2);
+      ensemble.start(3);
+      ensemble.awaitLeader();
+      ensemble.stop(2);
+      ensemble.stop(3);
+      Files.move(ensemble.logDir(2), directory.resolve("unmounted"));
+      ensemble.start(2);
+      ensemble.start(3);
+      assertEquals(3, ensemble.awaitLeader());
+    }
+  }
+
+  /** Server 1 has the only recent snapshot, and would lose a tie. */
+  @Test
+  void adviceKeepsTheNewestSnapshotWhenAllLogsAreLost() throws Exception {
+    try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 0).withSeparateLogs();
+        LoggerCapture log =
+            new LoggerCapture("io.castellan.server.zk.quorum.QuorumPeerLifecycle")) {
+      writeWithServer2(ensemble, 3, "/early");
+      ensemble.start(2);
+      ensemble.start(3);
+      ensemble.awaitLeader();
+      ensemble.with("snapCount", "2").start(1);
+      ensemble.awaitLeader();
+      ZkDataDirLayout first = ZkDataDirLayout.of(ensemble.dataDir(1), ensemble.logDir(1));
+      Await.strictly(
+          "a snapshot", () -> !ensemble.znodes(1).isEmpty() && first.snapshots().size() > 1);
+      ensemble.stop(1);
+      ensemble.with("snapCount", "100000").start(1);
+      ensemble.awaitLeader();
+      ensemble.create(1, "/late");
+      for (long id = 1; id <= 3; id++) {
+        ensemble.stop(id);
+        Files.move(ensemble.logDir(id), directory.resolve("unmounted" + id));
+      }
+
+      ensemble.startAll();
+      Pattern advice = Pattern.compile("log(\\d)\", but first .*? zxid (\\w+)");
+      Map<Long, Long> zxids = new HashMap<>();
+      Await.strictly(
+          "each member's advice",
+          () -> {
+            advice
+                .matcher(log.lines().toString())
+                .results()
+                .forEach(
+                    line -> zxids.put(Long.valueOf(line.group(1)), Long.decode(line.group(2))));
+            return zxids.size() == 3;
+          });
+      while (zxids.size() > 1) {
+        long id = Collections.max(zxids.entrySet(), Map.Entry.comparingByValue()).getKey();
+        zxids.remove(id);
+        ZkDirectoryReport.of(ensemble.dataDir(id), ensemble.logDir(id))
+            .losses()
+            .get(0)
+            .accept()
+            .run();
+      }
+      assertEquals(1, ensemble.awaitLeader());
+      assertEquals(List.of("early"), ensemble.znodes(3));
     }
   }
 

@@ -172,7 +172,10 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
       return;
     }
     if (checks % CHECKS_PER_REMINDER == CHECKS_BEFORE_REMINDER) {
-      log.error("{}", Fault.WAITING_FOR_HISTORY.text(lost.acceptCommand()));
+      log.error(
+          "{}",
+          Fault.WAITING_FOR_HISTORY.text(
+              lost.acceptCommand(), Zxid.hex(pipeline.tree().lastZxid())));
     }
     storage.checkLossAccepted(
         () -> lane.schedule(LOSS_CHECK_MS, () -> awaitHistory(startGeneration, checks + 1)));

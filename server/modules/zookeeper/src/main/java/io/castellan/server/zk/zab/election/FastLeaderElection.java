@@ -438,8 +438,14 @@ public final class FastLeaderElection {
     boolean isIndispensable =
         quorum.voters().size() == 2 && !quorum.isCurrentQuorum(Set.of(serverId));
     Vote lost = new Vote(Long.MIN_VALUE, candidateState.lostZxid(), candidateState.currentEpoch());
+    // A candidate that is behind even the remaining data has lost its log too. The start of an
+    // epoch
+    // is no transaction, so the candidate need not have that zxid.
+    long keptZxid = Zxid.counter(candidateState.lastZxid()) == 0 ? 0 : candidateState.lastZxid();
+    Vote kept = new Vote(Long.MIN_VALUE, keptZxid, candidateState.currentEpoch());
     return candidate.leader() != serverId
-        && (isIndispensable || (candidate.beats(lost) && !candidate.isRestore()));
+        && ((isIndispensable && candidate.beats(kept))
+            || (candidate.beats(lost) && !candidate.isRestore()));
   }
 
   private List<OutboundNotification> notifyAllVoters() {

@@ -173,6 +173,18 @@ class FastLeaderElectionTest {
     }
   }
 
+  @Test
+  void oneOfTwoVotersWithoutItsLogSupportsNoCandidateBehindItsSnapshot() {
+    long kept = 0x300000005L;
+    var state =
+        new FastLeaderElectionCandidate(
+            JointQuorumVerifier.of(majorityOf(2)), kept, 4, Long.MAX_VALUE, false, "config");
+    var election = new FastLeaderElection(2, state, FastLeaderElectionTimeouts.DEFAULT);
+    assertTrue(election.maySupport(new Vote(1, kept, 4)));
+    assertFalse(election.maySupport(new Vote(1, kept, 3)));
+    assertFalse(election.maySupport(new Vote(1, kept - 1, 4)));
+  }
+
   private static FastLeaderElection looking(long id, int voters) {
     FastLeaderElection election =
         new FastLeaderElection(id, candidateState(voters), FastLeaderElectionTimeouts.DEFAULT);
