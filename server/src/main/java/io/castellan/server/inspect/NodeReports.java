@@ -1,5 +1,6 @@
 package io.castellan.server.inspect;
 
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftProperties;
 import io.castellan.server.kafka.log.dir.LogDirectoryReport;
@@ -41,16 +42,37 @@ final class NodeReports {
       if (Files.exists(amqp.resolve("node.properties"))) {
         reports.addAll(zooKeeper(amqp.resolve("metadata"), amqp.resolve("metadata")));
         reports.addAll(kafka(amqp.resolve("logs")));
-      } else if (Files.exists(path.resolve("version-2")) || Files.exists(path.resolve("myid"))) {
-        boolean hasLogDir =
-            i + 1 < directories.size()
-                && Files.notExists(directories.get(i + 1).resolve("meta.properties"));
-        reports.addAll(zooKeeper(path, hasLogDir ? directories.get(++i) : path));
+      } else if (isZooKeeper(path)
+          || (directories.size() == 2
+              && i == 0
+              && !isKafka(path)
+              && isZooKeeper(directories.get(1)))) {
+        boolean hasLogDir = i + 1 < directories.size() && !isKafka(directories.get(i + 1));
+        reports.addAll(hasLogDir ? zooKeeper(path, directories.get(++i)) : zooKeeperAlone(path));
       } else {
         reports.addAll(kafka(path));
       }
     }
     return reports;
+  }
+
+  private static boolean isZooKeeper(Path directory) {
+    return Files.exists(directory.resolve("version-2")) || Files.exists(directory.resolve("myid"));
+  }
+
+  private static boolean isKafka(Path directory) {
+    return Files.exists(directory.resolve("meta.properties"));
+  }
+
+  /** Either directory of a healthy server looks as if the other were lost. */
+  private static List<DirectoryReport> zooKeeperAlone(Path directory) {
+    DirectoryReport report = ZkDirectoryReport.of(directory, directory);
+    if (!report.losses().isEmpty()) {
+      throw new ConfigException(
+          directory
+              + " has only a part of ZooKeeper's files. Name dataDir and then dataLogDir, even if they are the same, or pass --zoo-cfg FILE");
+    }
+    return List.of(report);
   }
 
   private static List<DirectoryReport> zooKeeper(Path dataDir, Path dataLogDir) {

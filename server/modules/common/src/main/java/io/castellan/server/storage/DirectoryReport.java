@@ -28,7 +28,6 @@ public record DirectoryReport(Path directory, String kind, List<String> facts, L
   public static String acceptCommand(Collection<Path> directories) {
     return directories.stream()
         .map(directory -> directory.toAbsolutePath().toString())
-        .distinct()
         .map(path -> path.matches("[\\w/.@:,+=-]*") ? path : "'" + path.replace("'", "'\\''") + "'")
         .collect(Collectors.joining(" ", "\"castellan accept-loss ", "\""));
   }

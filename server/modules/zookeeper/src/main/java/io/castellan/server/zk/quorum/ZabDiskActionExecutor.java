@@ -157,6 +157,7 @@ public final class ZabDiskActionExecutor {
           () -> {
             store.witness().onComplete(); // The leader's history is on disk.
             store.epochs().writeCurrentEpoch(write.epoch());
+            store.witness().onEpochChanged();
             return () -> {
               currentEpoch = write.epoch();
               lostLog = null;

@@ -1,6 +1,9 @@
 package io.castellan.server.zk.store;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.server.fault.Fault;
+import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.StateFile;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.zab.Zxid;
@@ -22,12 +25,16 @@ public final class TxnLogWitness {
   private static final Logger log = LoggerFactory.getLogger(TxnLogWitness.class);
   private static final String CLOSED = "log.closed";
   private static final String SNAPSHOT = "snapshot";
+  private static final String EPOCH = "epoch";
+  private static final String HAS_FILES = "log.exists";
+  private static final String WAITING = "waiting";
   private static final String RESYNCING = "resyncing";
   private static final String ACCEPTED = "loss.accepted";
 
   private final ZkDataDirLayout layout;
   private long zxid;
   private boolean open;
+  private boolean unsaved;
 
   /** While this is set, the file keeps the evidence of the loss. */
   private @Nullable LostLog loss;
@@ -57,12 +64,30 @@ public final class TxnLogWitness {
     long logged = (state.wasDamaged() && !layout.isSplit()) ? 0 : StoredZxid.LOGGED.get(state);
     boolean closed = state.has(CLOSED) && !StoredZxid.LOGGED.hasOldFile(state);
     zxid = Math.max(snapshot, logEnd);
-    // Whoever has removed the snapshots beside the record has reset or restored this server.
-    boolean applies = logged > 0 && snapshot >= state.getLong(SNAPSHOT, 0);
-    if (applies && (state.has(RESYNCING) || (closed ? zxid : logEnd) < logged)) {
-      loss = new LostLog(logged, closed ? logged : Long.MAX_VALUE, zxid, layout.acceptCommand());
+    // Whoever has removed the snapshots beside the record has reset or restored this server. But a
+    // backup has its logs, or is a single snapshot.
+    boolean hasNoLog = logEnd == 0 && layout.snapshots().size() > 1;
+    if (logged <= 0 || (snapshot < state.getLong(SNAPSHOT, 0) && !hasNoLog)) {
+      return null;
+    }
+    boolean outdated = closed && !state.has(RESYNCING) && hasRunSince(state, logged, snapshot);
+    if (state.has(RESYNCING)
+        || (closed ? zxid : logEnd) < logged
+        || (outdated && hasNoLog && state.has(HAS_FILES))) {
+      long maxZxid = (closed && !outdated) ? logged : Long.MAX_VALUE;
+      loss = new LostLog(logged, maxZxid, zxid, layout.acceptCommand());
     }
     return loss;
+  }
+
+  /** Apache ZooKeeper leaves the record as it is, so a closed log may have grown. */
+  private boolean hasRunSince(StateFile state, long logged, long snapshot) {
+    return (snapshot > logged && Zxid.counter(snapshot) != 0)
+        || currentEpoch() > state.getLong(EPOCH, 0);
+  }
+
+  private long currentEpoch() {
+    return new ZabEpochFiles(layout, () -> {}).currentEpoch().orElse(0);
   }
 
   public @Nullable LostLog loss() {
@@ -76,11 +101,35 @@ public final class TxnLogWitness {
     }
   }
 
-  /** Lets the server go on without the lost transactions. It may be running, and waiting. */
+  /**
+   * Lets a server that is stopped, or is waiting, go on without the lost transactions. One that
+   * runs with its log would keep the acceptance until a later accident.
+   */
   void acceptLoss() {
     StateFile state = read();
-    state.set(ACCEPTED, true);
-    StoredZxid.LOGGED.save(state, StoredZxid.LOGGED.get(state));
+    DirectoryLock lock =
+        state.has(WAITING)
+            ? null
+            : DirectoryLock.acquire(layout.roots().get(0), ZkDataDirectories.LOCK);
+    try (lock) {
+      markLoss(state, ACCEPTED);
+    }
+  }
+
+  /** Called when a member starts in spite of its loss. */
+  void onWaiting() {
+    try {
+      markLoss(read(), WAITING);
+    } catch (StorageException e) {
+      log.warn("Cannot record that the log is missing; check the disk: {}", e.getMessage());
+    }
+  }
+
+  private void markLoss(StateFile state, String key) {
+    LostLog lost = requireNonNull(loss);
+    state.set(key, true);
+    state.set(CLOSED, lost.maxZxid() == Long.MAX_VALUE ? null : true);
+    StoredZxid.LOGGED.save(state, lost.loggedZxid());
   }
 
   boolean isLossAccepted() {
@@ -91,6 +140,20 @@ public final class TxnLogWitness {
   public void onComplete() {
     if (loss != null) {
       loss = null;
+      record(zxid, open);
+    }
+  }
+
+  /** Called after currentEpoch was written. */
+  public void onEpochChanged() {
+    if (!open && layout.isSplit()) {
+      record(zxid, false);
+    }
+  }
+
+  /** Writes the record again if that has failed. */
+  void retry() {
+    if (unsaved) {
       record(zxid, open);
     }
   }
@@ -116,10 +179,8 @@ public final class TxnLogWitness {
     } else {
       // Half of the leader's history could pass the check, and lack what this server acknowledged.
       StateFile state = read();
-      state.set(RESYNCING, true);
       state.set(SNAPSHOT, null);
-      state.set(CLOSED, loss.maxZxid() == Long.MAX_VALUE ? null : true);
-      StoredZxid.LOGGED.save(state, loss.loggedZxid());
+      markLoss(state, RESYNCING);
     }
   }
 
@@ -135,17 +196,24 @@ public final class TxnLogWitness {
       if (loss == null) {
         write(layout.isSplit() ? zxid : 0);
       }
+      unsaved = false;
     } catch (StorageException e) {
       // Like a failed snapshot, a full dataDir must not stop the server.
-      open = false;
-      log.warn("Cannot record the last logged zxid; check the disk: {}", e.getMessage());
+      if (!unsaved) {
+        log.warn("Cannot record the last logged zxid; check the disk: {}", e.getMessage());
+      }
+      unsaved = true;
     }
   }
 
   private void write(long logged) {
     StateFile state = read();
-    state.set(CLOSED, (logged == 0 || open) ? null : true);
+    boolean closed = logged != 0 && !open;
+    state.set(CLOSED, closed ? true : null);
+    state.set(EPOCH, closed ? currentEpoch() : null);
+    state.set(HAS_FILES, (closed && !layout.logs().isEmpty()) ? true : null);
     state.set(SNAPSHOT, logged == 0 ? null : Zxid.hex(Math.max(0, layout.newestSnapshotZxid())));
+    state.set(WAITING, null);
     state.set(RESYNCING, null);
     state.set(ACCEPTED, null);
     StoredZxid.LOGGED.save(state, logged);

@@ -54,16 +54,22 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
     ZkDataDirLayout layout = of(dataDir, dataLogDir);
     DurableFileOps.createDirectory(layout.snapshotDirectory);
     DurableFileOps.createDirectory(layout.logDirectory);
-    if (layout.isSplit()) {
+    layout.checkPlacement();
+    return layout;
+  }
+
+  /** Throws if logs or snapshots are in each other's directory. */
+  void checkPlacement() {
+    if (isSplit() && Files.exists(snapshotDirectory)) {
       failIfMisplaced(
-          list(layout.snapshotDirectory, LOG_PREFIX),
-          "found a transaction log in the snapshot directory. Check dataLogDir, or move the file"
-              + " there");
+          list(snapshotDirectory, LOG_PREFIX),
+          "found a transaction log in the snapshot directory. Check dataLogDir, or move the file there");
+    }
+    if (isSplit() && Files.exists(logDirectory)) {
       failIfMisplaced(
-          list(layout.logDirectory, SNAPSHOT_PREFIX),
+          list(logDirectory, SNAPSHOT_PREFIX),
           "found a snapshot in the log directory. Check dataDir, or move the file there");
     }
-    return layout;
   }
 
   /**
@@ -114,8 +120,10 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
         .toList();
   }
 
+  /** Names both directories even if they are the same, as the command requires. */
   String acceptCommand() {
-    return DirectoryReport.acceptCommand(roots());
+    List<Path> roots = roots();
+    return DirectoryReport.acceptCommand(List.of(roots.get(0), roots.get(roots.size() - 1)));
   }
 
   /** Returns the zxid of the newest snapshot, or -1 if there is none. */
@@ -127,8 +135,22 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
   String moveAwayAdvice() {
     return Stream.of(snapshotDirectory, logDirectory)
         .distinct()
-        .map(directory -> "move " + directory + " to " + directory + ".old")
+        .map(directory -> "move " + directory + " to " + directory + unusedSuffix())
         .collect(Collectors.joining(" and "));
+  }
+
+  /** Returns a suffix for both directories that no earlier accident has taken. */
+  String unusedSuffix() {
+    String suffix = ".old";
+    for (int i = 2; isTaken(suffix); i++) {
+      suffix = ".old" + i;
+    }
+    return suffix;
+  }
+
+  private boolean isTaken(String suffix) {
+    return roots().stream()
+        .anyMatch(root -> Files.exists(root.resolve(VERSION_DIRECTORY + suffix)));
   }
 
   /**

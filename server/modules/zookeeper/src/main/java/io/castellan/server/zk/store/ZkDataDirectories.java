@@ -181,6 +181,7 @@ public final class ZkDataDirectories implements AutoCloseable {
     replay(tree, onReplayed.andThen(txn -> replayedDigest = txn.digest() != null));
     TxnLogWitness.LostLog loss = txnLog.witness().loss();
     if (loss != null) {
+      txnLog.witness().onWaiting();
       log.warn(
           "The latest transaction log is missing, so this server copies the leader's data. If that is unexpected, check dataLogDir and its volume dir={} loggedZxid={} zxid={}",
           layout.logDirectory(),
@@ -270,6 +271,7 @@ public final class ZkDataDirectories implements AutoCloseable {
    */
   List<Path> findMissingFiles() {
     txnLog.rollIfTruncated();
+    txnLog.witness().retry();
     return txnLog.recoveryFiles().findMissing();
   }
 

@@ -22,6 +22,7 @@ public final class ZkDirectoryReport {
     ZkDataDirLayout layout =
         ZkDataDirLayout.of(
             dataDir.toAbsolutePath().normalize(), dataLogDir.toAbsolutePath().normalize());
+    layout.checkPlacement();
     long snapshot = Files.exists(layout.snapshotDirectory()) ? layout.newestSnapshotZxid() : -1;
     long logEnd =
         Files.exists(layout.logDirectory())
@@ -62,27 +63,30 @@ public final class ZkDirectoryReport {
                 Zxid.hex(lost.loggedZxid()),
                 layout.isSplit()
                     ? "Mount or restore its volume."
-                    : "It was in a separate dataLogDir, so name that too.");
+                    : "It was in a separate dataLogDir, so check that setting.");
     String consequence =
-        "The transactions after zxid %s, unless the server that is elected has them."
+        "The transactions after zxid %s, unless the server that is elected has them. If several members wait, begin with the one whose zxid is highest."
             .formatted(Zxid.hex(lost.keptZxid()));
     return new DirectoryReport(
         dataDir, KIND, facts, List.of(new Loss(problem, consequence, witness::acceptLoss)));
   }
 
   private static Loss missingSnapshot(ZkDataDirLayout layout) {
+    String suffix = layout.unusedSuffix();
     return new Loss(
         "The log needs a snapshot, unless snapshot.trust.empty is set. Mount or restore dataDir.",
-        "All znodes, unless other servers have a leader. Each version-2 is kept as version-2.old.",
-        () -> layout.roots().forEach(ZkDirectoryReport::moveAway));
+        "All znodes, unless other servers have a leader. Each version-2 is kept as version-2"
+            + suffix
+            + ".",
+        () -> layout.roots().forEach(root -> moveAway(root, suffix)));
   }
 
-  private static void moveAway(Path root) {
+  private static void moveAway(Path root, String suffix) {
     Path files = ZkDataDirLayout.version2(root);
     if (Files.exists(files)) {
       DirectoryLock lock = DirectoryLock.acquire(root, ZkDataDirectories.LOCK);
       try (lock) {
-        DurableFileOps.rename(files, root.resolve(files.getFileName() + ".old"));
+        DurableFileOps.rename(files, root.resolve(files.getFileName() + suffix));
       }
     }
   }

@@ -170,6 +170,108 @@ class TxnLogWitnessTest {
     assertTrue(Files.exists(log.resolve("version-2.old/log.1")));
   }
 
+  @Test
+  void secondAccidentKeepsTheFilesOfTheFirst() throws IOException {
+    Path data = fresh();
+    for (String kept : List.of("version-2.old", "version-2.old2")) {
+      runOnce(data, data);
+      Files.delete(data.resolve("version-2/snapshot.0"));
+      String refusal = assertThrows(StorageException.class, () -> start(data, data)).toString();
+      assertTrue(refusal.contains("accept-loss " + data + " " + data), refusal);
+      assertTrue(ZkDataDirLayout.of(data, data).moveAwayAdvice().endsWith(kept));
+      ZkDirectoryReport.of(data, data).losses().get(0).accept().run();
+      assertTrue(Files.exists(data.resolve(kept).resolve("log.1")));
+    }
+  }
+
+  @Test
+  void serverThatRunsWithItsLogAcceptsNoLoss() throws IOException {
+    Path data = fresh();
+    Path log = fresh();
+    Path typo = fresh();
+    runOnce(data, log);
+    try (ZkDataDirectories waiting = open(data, typo)) {
+      waiting.recover(newTree(), txn -> {});
+    }
+    ZnodeTree tree = newTree();
+    try (ZkDataDirectories server = open(data, log)) {
+      server.recover(tree);
+      write(server, tree);
+      Runnable accept = ZkDirectoryReport.of(data, typo).losses().get(0).accept();
+      assertThrows(StorageException.class, accept::run);
+      assertThrows(StorageException.class, () -> start(copy(data), fresh()));
+    }
+  }
+
+  @Test
+  void snapshotOfAServerThatKeepsNoRecordReopensTheLog() throws IOException {
+    Path data = fresh();
+    Path log = fresh();
+    runOnce(data, log);
+    Path state = data.resolve("version-2/castellan.state");
+    byte[] before = Files.readAllBytes(state);
+    runWithSnapshot(data, log);
+    runOnce(data, log);
+    Files.write(state, before);
+    assertThrows(StorageException.class, () -> start(data, fresh()));
+    assertEquals(3, start(data, log));
+  }
+
+  @Test
+  void epochOfAServerThatKeepsNoRecordReopensTheLog() throws IOException {
+    Path data = fresh();
+    Path log = fresh();
+    runOnce(data, log);
+    Files.writeString(data.resolve("version-2/currentEpoch"), "7");
+    assertEquals(Long.MAX_VALUE, requireNonNull(witness(data, log).check(0)).maxZxid());
+    start(data, log);
+    assertEquals(1, requireNonNull(witness(data, log).check(0)).maxZxid());
+  }
+
+  @Test
+  void failedRecordIsMadeUpForAtTheNextCheckOrTheStop() throws IOException {
+    for (boolean checks : List.of(false, true)) {
+      Path data = fresh();
+      Path log = fresh();
+      runOnce(data, log);
+      ZnodeTree tree = newTree();
+      try (ZkDataDirectories server = open(data, log)) {
+        server.recover(tree);
+        Path obstacle = Files.createDirectory(data.resolve("version-2/castellan.state.tmp"));
+        write(server, tree);
+        Files.delete(obstacle);
+        if (checks) {
+          assertEquals(List.of(), server.findMissingFiles());
+          assertEquals(Long.MAX_VALUE, requireNonNull(witness(data, log).check(0)).maxZxid());
+        }
+      }
+      assertEquals(2, requireNonNull(witness(data, log).check(0)).maxZxid());
+    }
+  }
+
+  @Test
+  void removingTheNewestSnapshotDoesNotHideAMissingLog() throws IOException {
+    Path data = fresh();
+    Path log = fresh();
+    runWithSnapshot(data, log);
+    runWithSnapshot(data, log);
+    Files.delete(data.resolve("version-2/snapshot.2"));
+    assertThrows(StorageException.class, () -> start(data, fresh()));
+    assertEquals(2, start(copy(data), log));
+
+    Files.delete(data.resolve("version-2/snapshot.0"));
+    assertEquals(1, start(data, fresh()), "a single snapshot was restored");
+  }
+
+  private static void runWithSnapshot(Path data, Path log) {
+    ZnodeTree tree = newTree();
+    try (ZkDataDirectories server = open(data, log)) {
+      server.recover(tree);
+      write(server, tree);
+      server.writeSnapshot(contents(tree));
+    }
+  }
+
   private static TxnLogWitness witness(Path data, Path log) {
     return new TxnLogWitness(ZkDataDirLayout.of(data, log));
   }
