@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.zk.store.ZkDataDirLayout;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.RealTimers;
 import java.io.IOException;
@@ -20,6 +21,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -113,6 +116,50 @@ class EnsembleRestoreTest {
         disk.complete(null);
       }
       assertEverywhere(ensemble, 2, "kept", "mistake");
+    }
+  }
+
+  /** Server 1 can be elected, but its follower cannot reach it. */
+  @Test
+  void restoreThatFailsAfterItsElectionSaysThatItCanTakeEffect() throws Exception {
+    try (TestEnsemble ensemble =
+        ensemble("a", 2, 0).with("initLimit", "10").withQuorumProxy(1, FreePorts.free())) {
+      var response = restore(ensemble, 1, snapshotBeforeAMistake(ensemble));
+      Path files = ensemble.dataDir(1).resolve("version-2");
+      Await.strictly("the install", () -> Files.exists(files.resolve("snapshot.1ffffffff")));
+      ensemble.stop(2);
+      assertTrue(response.get().body().contains("can still take effect"), response.get().body());
+      ensemble.withQuorumProxy(1, ensemble.quorumPort(1)).start(2);
+      assertEverywhere(ensemble, 2, "kept");
+
+      try (var saved = Files.newDirectoryStream(files, "discarded-*")) {
+        assertRestored(restore(ensemble, 1, Files.readAllBytes(saved.iterator().next())));
+      }
+      assertEverywhere(ensemble, 2, "kept", "mistake");
+    }
+  }
+
+  @Test
+  void laterRequestsChangeNothingAfterTheSnapshotsSessionHasExpired() throws Exception {
+    try (TestEnsemble ensemble =
+        ensemble("a", 2, 1).withProperty("znode.container.checkIntervalMs", "100")) {
+      ensemble.startAll();
+      ensemble.awaitLeader();
+      ensemble.create(1, "/kept");
+      ZooKeeper owner = ensemble.client(1);
+      owner.create("/locks", null, Ids.OPEN_ACL_UNSAFE, CreateMode.CONTAINER);
+      owner.create("/locks/a", null, Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+      byte[] snapshot = snapshot(ensemble.adminUri(1, "snapshot"));
+      owner.delete("/kept", -1);
+      owner.close();
+      assertRestored(restore(ensemble, 1, snapshot));
+      Await.strictly("the expiry", () -> ensemble.znodes(3).equals(List.of("kept")));
+
+      ZooKeeper shell = ensemble.client(3);
+      assertRestored(restore(ensemble, 3, snapshot));
+      assertRestored(restore(ensemble, 2, snapshot));
+      shell.close();
+      assertEquals(1, ensemble.awaitLeader());
     }
   }
 

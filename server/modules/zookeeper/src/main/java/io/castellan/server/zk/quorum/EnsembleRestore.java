@@ -97,7 +97,8 @@ final class EnsembleRestore {
     if (standing && pipeline.role() instanceof ZabLeaderRole) {
       reset();
       awaitLearners(config.timeouts().syncMs());
-    } else if (snapshot.hasSameState(pipeline.snapshotImage())) {
+    } else if (snapshot.isRestoredIn(
+        pipeline.snapshotImage(), pipeline.lane().clock().wallClockMs())) {
       finish(null); // Another member was given the snapshot first.
     } else if (config.quorumConfig().quorumVerifier().weight(config.serverId()) == 0) {
       finish("This server cannot be elected. Restore a voting member, whose data it then copies");
@@ -125,7 +126,9 @@ final class EnsembleRestore {
 
   void failUnelected() {
     finish(
-        "This server was not elected, so the restore is not confirmed. Check that a majority runs, and that the leader is not Apache ZooKeeper or Castellan 0.4 or earlier; or restore the leader");
+        installedZxid != 0
+            ? "The snapshot is installed on this server, but no majority has confirmed it. It can still take effect at a later election, so start the other servers and check the znodes. The log line with TREE_REPLACED names the copy of the former tree"
+            : "This server was not elected, so the restore is not confirmed. Check that a majority runs, and that the leader is not Apache ZooKeeper or Castellan 0.4 or earlier; or restore the leader");
   }
 
   private void finish(@Nullable String error) {

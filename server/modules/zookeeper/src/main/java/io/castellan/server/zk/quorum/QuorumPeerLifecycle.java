@@ -143,7 +143,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     limitRestore();
   }
 
-  /** Fails a restore if an election takes initLimit, so that it cannot take effect much later. */
+  /** Fails a restore if an election takes initLimit, so that it is not installed much later. */
   private void limitRestore() {
     if (restore.isPending()) {
       long startGeneration = roleGeneration;

@@ -49,7 +49,7 @@ final class ZnodeQuotaTracker {
     return subtreeRoot == null ? 0 : subtreeRoot.children().descendantCount();
   }
 
-  private static boolean isStatsPath(String path) {
+  static boolean isStatsPath(String path) {
     return path.startsWith(ImmutableDataTree.QUOTA + "/") && path.endsWith("/" + STATS);
   }
 
