@@ -40,7 +40,8 @@ RUN chmod -R a+rX /opt/castellan/docker && bash /opt/castellan/docker/install.sh
 LABEL org.opencontainers.image.title="Castellan" \
       org.opencontainers.image.description="One server for the protocols of Apache ZooKeeper, Apache Kafka and RabbitMQ"
 ENV CASTELLAN_DATA_DIR=/var/lib/castellan LANG=C.UTF-8
-HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["castellan-health"]
+# Not "ready": Swarm replaces unhealthy containers, and all brokers are unready while their quorum is away.
+HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["castellan-health", "started"]
 # tini forwards SIGTERM from the first moment on; a shell or a starting JVM would ignore it as process 1.
 ENTRYPOINT ["tini", "--", "castellan-entrypoint"]
 

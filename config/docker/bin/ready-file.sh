@@ -9,8 +9,15 @@ else
   ready_file=/dev/shm/castellan.ready
 fi
 
+# The heartbeat is kept in memory, so that a slow disk does not fail liveness.
+# The containers of a pod share /dev/shm, so the name includes the mount namespace.
+status_file=$ready_file.status
+if [[ -z ${CASTELLAN_READY_FILE:-} && -w /dev/shm ]] && mount_namespace=$(readlink /proc/self/ns/mnt); then
+  status_file=/dev/shm/castellan-${mount_namespace//[!0-9]/}.status
+fi
+
 # Reads the server's answers, whose format the class StatusFile describes. Fails if the server has not written them.
 read_status() {
-  { read -r in_sync && read -r ready && read -r live && read -r verdict && read -r asked_at && read -r heartbeat; } \
-    2>/dev/null <"$ready_file.status" && [[ $asked_at$heartbeat != *[!0-9]* ]]
+  { read -r in_sync && read -r ready && read -r live && read -r verdict && read -r asked_at && read -r heartbeat && read -r was_ready; } \
+    2>/dev/null <"$status_file" && [[ $asked_at$heartbeat != *[!0-9]* ]]
 }

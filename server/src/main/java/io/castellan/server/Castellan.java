@@ -59,6 +59,9 @@ public final class Castellan {
    */
   private static final String READY_FILE_PROPERTY = "castellan.readyFile";
 
+  /** System property that names the {@link StatusFile}. Only a script that reads it sets this. */
+  private static final String STATUS_FILE_PROPERTY = "castellan.statusFile";
+
   /** The command of {@code bin/rabbitmq-server}. */
   private static final String RABBITMQ_SERVER = "rabbitmq-server";
 
@@ -220,11 +223,12 @@ public final class Castellan {
             new Thread(() -> shutDown(log, config, interrupt, started), "castellan-shutdown-hook"));
     NodeHealth health = new NodeHealth();
     Path ready = readyFile();
+    String statusPath = System.getProperty(STATUS_FILE_PROPERTY);
     // The script that starts a daemon deletes the ready file, so no probe could read the status.
     StatusFile status =
-        ready == null || System.getProperty("castellan.daemon.home") != null
+        ready == null || statusPath == null || System.getProperty("castellan.daemon.home") != null
             ? null
-            : StatusFile.start(ready, health);
+            : StatusFile.start(Path.of(statusPath), ready, health);
     Node node;
     try {
       node = Node.startHaltingOnFailure(config, health);

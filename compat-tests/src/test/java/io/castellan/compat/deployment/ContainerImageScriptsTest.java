@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -62,8 +63,39 @@ class ContainerImageScriptsTest {
   void defaultHeapSizeIsDerivedFromContainerMemoryLimit(
       String limit, String variable, String expectedOptions) throws IOException {
     assertEquals(
-        (expectedOptions + " -Dcastellan.readyFile=" + readyFile).strip() + " run --from-env",
+        (expectedOptions + " -Dcastellan.readyFile=" + readyFile).strip()
+            + " -Dcastellan.statusFile="
+            + readyFile
+            + ".status run --from-env",
         entryPointWithMemoryLimit(limit, variable).output().strip());
+  }
+
+  @Test
+  void lastRunsStatusDoesNotFailLivenessWhileUsersCommandsRun() throws IOException {
+    Files.writeString(Path.of(readyFile + ".status"), "1\n".repeat(7));
+    String command = "RACK_COMMAND=" + SCRIPTS.resolve("castellan-health") + " live && echo a";
+    assertTrue(entryPointWithMemoryLimit("max", command).succeeds());
+  }
+
+  /** A systemd unit sets only the ready file. */
+  @Test
+  void serverWritesNoStatusWithoutTheEntryPoint() {
+    Path home = directory.resolve("home");
+    BinScriptsFixture.create(home);
+    List<String> command = List.of(home.resolve("bin/castellan").toString(), "run", "--from-env");
+    Map<String, String> variables =
+        Map.of(
+            "ZOOKEEPER_CLIENT_PORT",
+            Integer.toString(FreePorts.free()),
+            "CASTELLAN_DATA_DIR",
+            directory.resolve("data").toString(),
+            "CASTELLAN_OPTS",
+            "-Dcastellan.readyFile=" + readyFile);
+    try (ServerProcess server =
+        ServerProcess.start(
+            "castellan", command, directory, variables, () -> Files.exists(readyFile), TIMEOUT)) {
+      assertFalse(Files.exists(Path.of(readyFile + ".status")), server.output());
+    }
   }
 
   @Test

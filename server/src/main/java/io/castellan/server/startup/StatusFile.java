@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes a node's health in {@code READY_FILE.status}, for {@code castellan-health}, which has
- * neither a port to ask nor credentials. Thread-safe. The lines are:
+ * Publishes a node's health in a file, for {@code castellan-health}, which has neither a port to
+ * ask nor credentials. Thread-safe. The lines are:
  *
  * <ol>
  *   <li>{@code in sync}, or the reason why not
@@ -26,6 +26,7 @@ import org.slf4j.LoggerFactory;
  *   <li>the last {@link StopVerdict}
  *   <li>the heartbeat at which that verdict was asked for
  *   <li>the heartbeat, which counts the writes
+ *   <li>whether the node has ever been ready
  * </ol>
  *
  * <p>A probe trusts the file only after it has seen the heartbeat change. That exposes a frozen or
@@ -46,20 +47,21 @@ public final class StatusFile implements AutoCloseable {
   private final Lane lane = new Lane("status-file", 1, Clock.SYSTEM, (failed, cause) -> {});
   private @Nullable RandomAccessFile file;
   private boolean failing;
+  private boolean wasReady;
   private long heartbeat;
   private long touchedMs;
   private StopVerdict verdict = StopVerdict.unknown("no probe has asked");
   private long verdictAskedAt;
 
-  private StatusFile(Path readyFile, HealthSource health) {
+  private StatusFile(Path path, Path readyFile, HealthSource health) {
     this.readyFile = readyFile;
-    this.path = Path.of(readyFile + ".status");
+    this.path = path;
     this.health = health;
   }
 
   /** Keeps the status current from now on. */
-  public static StatusFile start(Path readyFile, HealthSource health) {
-    StatusFile status = new StatusFile(readyFile, health);
+  public static StatusFile start(Path path, Path readyFile, HealthSource health) {
+    StatusFile status = new StatusFile(path, readyFile, health);
     status.lane.execute(status::repeat);
     status.lane.start();
     return status;
@@ -91,14 +93,17 @@ public final class StatusFile implements AutoCloseable {
   }
 
   private void write() {
+    String notReady = health.reasonNotReady();
+    wasReady |= notReady == null;
     byte[] contents =
         pad(
             Objects.requireNonNullElse(health.reasonNotInSync(), "in sync"),
-            Objects.requireNonNullElse(health.reasonNotReady(), "ready"),
+            Objects.requireNonNullElse(notReady, "ready"),
             Objects.requireNonNullElse(health.reasonNotLive(), "live"),
             verdict.text(),
             Long.toString(verdictAskedAt),
-            Long.toString(++heartbeat));
+            Long.toString(++heartbeat),
+            Boolean.toString(wasReady));
     try {
       if (file == null || !Files.exists(path)) {
         closeFile();

@@ -3,6 +3,7 @@ package io.castellan.server.startup;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.server.health.HealthSource;
 import io.castellan.server.health.StopRule;
@@ -44,7 +45,7 @@ class StatusFileTest implements HealthSource {
   void eachProbeReportsTheCurrentAnswer() throws Exception {
     assertEquals("0 ", probe("live"), "before the JVM has started");
     assertTrue(probe("ready").startsWith("1 The server is starting"));
-    try (StatusFile status = StatusFile.start(readyFile, this)) {
+    try (StatusFile status = StatusFile.start(path, readyFile, this)) {
       status.writeReadyFile("1\n");
       assertEquals("0 ", probe("in-sync"));
       notInSync = "behind";
@@ -64,7 +65,7 @@ class StatusFileTest implements HealthSource {
 
   @Test
   void eachQuestionGetsANewVerdictAlsoAfterTheClockWasSetBack() throws Exception {
-    try (StatusFile status = StatusFile.start(readyFile, this)) {
+    try (StatusFile status = StatusFile.start(path, readyFile, this)) {
       status.writeReadyFile("1\n");
       Files.setLastModifiedTime(readyFile, tomorrow());
       assertEquals("0 ", probe("can-stop"));
@@ -78,14 +79,15 @@ class StatusFileTest implements HealthSource {
   @Test
   @Tag("slow")
   void theFileOfADeadProcessPassesNoProbeWhateverItsTimeAndPid() throws Exception {
-    try (StatusFile status = StatusFile.start(readyFile, this)) {
+    try (StatusFile status = StatusFile.start(path, readyFile, this)) {
       status.writeReadyFile(ProcessHandle.current().pid() + "\n");
       assertEquals("0 ", probe("can-stop"));
     }
     Files.setLastModifiedTime(path, tomorrow());
 
     for (Process probe :
-        List.of(start("live"), start("ready"), start("in-sync"), start("can-stop"))) {
+        List.of(
+            start("live"), start("started"), start("ready"), start("in-sync"), start("can-stop"))) {
       assertEquals("1 The server did not respond within 4 s", result(probe));
     }
   }
@@ -93,11 +95,36 @@ class StatusFileTest implements HealthSource {
   @Test
   void aFileThatCannotBeWrittenDoesNotFailLiveness() throws Exception {
     Files.createDirectories(path.resolve("in the way"));
-    try (StatusFile status = StatusFile.start(readyFile, this)) {
+    try (StatusFile status = StatusFile.start(path, readyFile, this)) {
       status.writeReadyFile("1\n");
       assertEquals("0 ", probe("live"));
       assertTrue(probe("ready").endsWith("cannot write " + path));
     }
+  }
+
+  @Test
+  void imageStaysHealthyWhileALiveServerIsNoLongerReady() throws Exception {
+    String image = Files.readString(Path.of("../config/docker/Dockerfile"));
+    assertTrue(image.contains("CMD [\"castellan-health\", \"started\"]"));
+    notReady = "no quorum";
+    try (StatusFile status = StatusFile.start(path, readyFile, this)) {
+      status.writeReadyFile("1\n");
+      assertEquals("1 no quorum", probe("started"));
+      notReady = null;
+      assertEquals("0 ", probe("started"));
+      notReady = "no quorum";
+      assertEquals("0 ", probe("started"));
+      notLive = "stuck";
+      assertEquals("1 stuck", probe("started"));
+    }
+  }
+
+  @Test
+  void heartbeatIsKeptInMemoryByDefault() throws Exception {
+    assumeTrue(Files.isWritable(Path.of("/dev/shm")));
+    String script = ". ../config/docker/bin/ready-file.sh; echo $status_file";
+    String result = result(new ProcessBuilder("bash", "-c", script).start());
+    assertTrue(result.matches("0 /dev/shm/castellan-\\d+.status"), result);
   }
 
   private static FileTime tomorrow() {
