@@ -156,12 +156,16 @@ final class RaftFetcher {
                 && !none.bytes().isReadable()
                 && none.highWatermark() <= expected.baseOffset());
     if (isMissing || (theirs != null && theirs.crc() != expected.crc())) {
-      if (!isExpendable(expected)) {
+      // The stored commit offset may lag, so the batches above it are examined too.
+      if (!isExpendable(expected.baseOffset(), dropFrom < 0 ? node.log.end().offset() : dropFrom)) {
         requireUncommitted(expected.baseOffset());
       }
       dropFrom = expected.baseOffset();
       compared = false;
     } else if (dropFrom >= 0) {
+      if (theirs == null) {
+        requireUncommitted(dropFrom);
+      }
       LOG.warn(
           "The quorum's leader has an older metadata log, as after a restore. Dropping this node's later records, which change no topic, config or ACL fromOffset={} logEndOffset={}",
           dropFrom,
@@ -171,6 +175,17 @@ final class RaftFetcher {
       node.log.setCommittedBefore(dropFrom);
       dropFrom = -1;
     }
+  }
+
+  private boolean isExpendable(long fromOffset, long endOffset) {
+    for (long offset = fromOffset; offset < endOffset; ) {
+      RecordBatch batch = firstBatch(node.storage.read(offset, 1));
+      if (batch == null || !isExpendable(batch)) {
+        return false;
+      }
+      offset = batch.nextOffset();
+    }
+    return true;
   }
 
   private boolean isExpendable(RecordBatch batch) {

@@ -441,4 +441,52 @@ class RaftNodeTest {
     assertEquals(DataLoss.NONE, wiped.disk.loss);
     assertEquals(epoch, wiped.running().epoch());
   }
+
+  /** A record with the value 0 may be dropped. The stored commit offset lags at random. */
+  @Test
+  void aStartingNodeStepsBackToARestoredLeaderOnlyOverExpendableRecordsAndToAMatch() {
+    for (int seed = 0; seed < 60; seed++) {
+      quorum = new SimulatedQuorum(seed, 1, 2, false);
+      Member leader = form();
+      Member observer = quorum.member(2);
+      quorum.append(leader);
+      quorum.sim.runFor(100);
+      long backupEnd = leader.running().log.end().offset();
+      boolean expendable = true;
+      for (int i = 0; i < 4; i++) {
+        byte[] value = {(byte) (quorum.sim.chance(0.2) ? 1 : 0)};
+        expendable &= value[0] == 0;
+        leader.run(node -> node.append(node.epoch(), List.of(value)));
+        quorum.sim.runFor(100);
+      }
+      quorum.members.values().forEach(Member::kill);
+      // An observer need not have fsynced them.
+      observer.disk.batches.clear();
+      observer.disk.batches.addAll(leader.disk.batches);
+      leader.disk.truncate(backupEnd);
+      quorum.invariants = new RaftInvariants();
+      leader.start();
+      quorum.sim.runFor(100);
+      boolean comparable = seed % 5 > 0;
+      if (!comparable) {
+        leader.disk.takeSnapshot(leader.running().log, backupEnd, false);
+      }
+
+      observer.start();
+      observer.running().log.setCommittedBefore(backupEnd + 1 + seed % 4);
+      observer
+          .running()
+          .dropCommittedIf(values -> values.stream().allMatch(value -> value[0] == 0));
+      if (expendable && comparable) {
+        quorum.sim.runFor(2000);
+        assertEquals(leader.running().log.end(), observer.running().log.end(), "seed " + seed);
+      } else {
+        assertInstanceOf(
+            QuorumException.class,
+            assertThrows(AssertionError.class, () -> quorum.sim.runFor(2000), "seed " + seed)
+                .getCause());
+        assertEquals(0, observer.disk.truncations, "seed " + seed);
+      }
+    }
+  }
 }

@@ -186,7 +186,7 @@ final class SimulatedQuorum {
   }
 
   final DiscreteEventSimulation sim;
-  final RaftInvariants invariants = new RaftInvariants();
+  RaftInvariants invariants = new RaftInvariants();
   final Map<Integer, Member> members = new TreeMap<>();
 
   /** The directed links that drop everything, as sender and receiver. */
