@@ -11,7 +11,6 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.dir.DirectoryState;
 import io.castellan.server.kafka.log.dir.LogDigest;
 import io.castellan.server.kafka.log.dir.LogDirectory;
-import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.membership.core.BrokerRun;
 import io.castellan.server.kafka.membership.core.BrokerRun.Entry;
 import io.castellan.server.kafka.membership.core.StartDecision;
@@ -72,15 +71,9 @@ public final class StartGuard {
   public void check(Settings settings) throws Exception {
     for (LogDirectory directory : directories.online()) {
       found.put(directory, directory.state().facts(runs.idOf(directory), directory.wasUsed()));
-      if (directory.state().wasTakenOver()) {
-        directory
-            .partitions()
-            .forEach(name -> ReplicaFlag.INTACT.reset(directory.directoryOf(name)));
-      }
     }
     String accepts = LogDirLimits.of(settings).acceptLoss();
-    directories.setAcceptsLoss(
-        accepts.equals("always") || (accepts.equals("alone") && runs.isAlone()));
+    directories.setAcceptsLoss(accepts.equals("always") || (accepts.equals("alone") && isAlone()));
     StartDecision decision = new StartDecision(await(runs.lastRun()), List.copyOf(found.values()));
     Map<TopicPartition, String> homes = runs.homes();
     // Apache Kafka records no run in ZooKeeper, but its clean shutdown leaves every replica a log.
@@ -168,7 +161,8 @@ public final class StartGuard {
     boolean refuses =
         !atStake.isEmpty()
             && !directories.acceptsLoss()
-            && found.keySet().stream().noneMatch(directory -> directory.state().isAccepted(fault));
+            && found.keySet().stream()
+                .noneMatch(directory -> directory.state().isAccepted(fault, atStake));
     String names = atStake.stream().map(Object::toString).collect(Collectors.joining(" "));
     for (LogDirectory directory : found.keySet()) {
       directory.state().setRefusal(fault, refuses ? names : null);

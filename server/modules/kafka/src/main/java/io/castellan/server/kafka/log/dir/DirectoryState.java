@@ -12,11 +12,13 @@ import io.castellan.server.storage.StateFile;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,17 +45,22 @@ public final class DirectoryState {
   private static final String ACCEPT_FILE = "castellan.accept-loss";
   private static final String LOST = "lost.";
   private static final String LOST_UNKNOWN = "lost-unknown";
-  private static final String IN_DOUBT = "tail-in-doubt.";
+  private static final String IN_DOUBT = "tail-in-doubt";
   private static final String REFUSED = "refused.";
   private static final String ACCEPTED = "accepted.";
 
+  private static final String ALL_LOGS = "*";
+
+  /** A longer list is stored as {@link #ALL_LOGS}, so that it needs no new block on a full disk. */
+  private static final int MAX_IN_DOUBT_CHARS = 2000;
+
   private final Path directory;
+  private final Set<String> inDoubt = new ConcurrentSkipListSet<>();
   private final StateFile file;
   private final Set<TopicPartition> givenUp = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean hasGivenUp = new AtomicBoolean();
   private boolean isAccepting;
   private boolean failing;
-  private volatile boolean wasTakenOver;
 
   /** Reads the state, with what release 0.4 has recorded. Changes no file. */
   public DirectoryState(Path directory) {
@@ -68,6 +75,10 @@ public final class DirectoryState {
     }
     LegacyStateFiles.readStarts(directory, this);
     readAcceptance();
+    inDoubt.addAll(
+        ALL_LOGS.equals(file.get(IN_DOUBT))
+            ? LogDirectory.listNames(directory).stream().filter(LogDirectory::isLog).toList()
+            : names(IN_DOUBT));
   }
 
   /** Returns the directory's id in ZooKeeper mode, or null. */
@@ -112,15 +123,9 @@ public final class DirectoryState {
 
   /** Takes the number, or -1, of a run of Apache Kafka or an earlier release. */
   public void adoptRun(String id, long number) {
-    wasTakenOver |= file.existed() && number >= 0;
     file.setSection(
         "run.", new BrokerRun(number, Map.of(id, new BrokerRun.Entry(number))).fields());
     Stream.of("next-run", "written-in-run", "retention").forEach(key -> file.set(key, null));
-  }
-
-  /** Returns whether a server that keeps no state files current has run since they were written. */
-  public boolean wasTakenOver() {
-    return wasTakenOver;
   }
 
   public void setRetention(String digest) {
@@ -136,8 +141,14 @@ public final class DirectoryState {
     file.set(REFUSED + fault, partitions);
   }
 
-  public boolean isAccepted(Fault fault) {
-    return file.has(ACCEPTED + fault);
+  /** Returns whether the operator has accepted a refusal that listed all these partitions. */
+  public boolean isAccepted(Fault fault, Set<TopicPartition> atStake) {
+    return atStake.stream().map(Object::toString).allMatch(names(ACCEPTED + fault)::contains);
+  }
+
+  private Set<String> names(String key) {
+    String names = file.get(key);
+    return names == null ? Set.of() : Set.copyOf(List.of(names.split(" ", -1)));
   }
 
   public Set<TopicPartition> lostLogs() {
@@ -198,17 +209,22 @@ public final class DirectoryState {
    * since.
    */
   public boolean isTailInDoubt(TopicPartition partition) {
-    return file.has(IN_DOUBT + partition);
+    return inDoubt.contains(partition.toString());
   }
 
-  public void setTailInDoubt(TopicPartition partition, boolean inDoubt) {
-    file.set(IN_DOUBT + partition, inDoubt ? "true" : null);
+  public void setTailInDoubt(TopicPartition partition, boolean doubted) {
+    if (doubted) {
+      inDoubt.add(partition.toString());
+    } else {
+      inDoubt.remove(partition.toString());
+    }
   }
 
   /** Returns whether no log is lost or in doubt, and nothing is left to write or to report. */
   public boolean isSettled() {
     return lostLogs().isEmpty()
-        && file.section(IN_DOUBT).isEmpty()
+        && inDoubt.isEmpty()
+        && !file.has(IN_DOUBT)
         && !file.isChanged()
         && !hasGivenUp.get();
   }
@@ -230,9 +246,10 @@ public final class DirectoryState {
   /** Takes the operator's acceptance, and writes the changes. Returns false if it cannot yet. */
   public synchronized boolean sync() {
     readAcceptance();
-    file.section(IN_DOUBT).keySet().stream()
-        .filter(log -> Files.notExists(directory.resolve(log)))
-        .forEach(log -> file.set(IN_DOUBT + log, null));
+    inDoubt.removeIf(log -> Files.notExists(directory.resolve(log)));
+    String doubted = String.join(" ", inDoubt);
+    String stored = doubted.length() > MAX_IN_DOUBT_CHARS ? ALL_LOGS : doubted;
+    file.set(IN_DOUBT, stored.isEmpty() ? null : stored);
     try {
       boolean changed = file.isChanged() || failing;
       file.save();

@@ -77,7 +77,7 @@ public final class LogDirectory implements AutoCloseable {
     this.path = path;
     this.lock = lock;
     this.fileKey = fileKey(path);
-    Set<String> names = listNames();
+    Set<String> names = listNames(path);
     boolean hasLogs = names.stream().anyMatch(LogDirectory::isLog);
     this.hadCleanShutdown = CleanShutdownFile.exists(path);
     this.brokerEpoch = hadCleanShutdown ? CleanShutdownFile.brokerEpoch(path) : -1;
@@ -105,7 +105,7 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  private static boolean isLog(String name) {
+  static boolean isLog(String name) {
     return PartitionDirectoryName.parse(name).state() == PartitionDirectoryName.State.LIVE;
   }
 
@@ -140,7 +140,7 @@ public final class LogDirectory implements AutoCloseable {
     }
   }
 
-  private Set<String> listNames() {
+  static Set<String> listNames(Path path) {
     try (Stream<Path> entries = Files.list(path)) {
       return entries.map(entry -> entry.getFileName().toString()).collect(Collectors.toSet());
     } catch (IOException e) {
@@ -227,8 +227,9 @@ public final class LogDirectory implements AutoCloseable {
    * host's current boot id so that the next startup does not set the flag again.
    */
   public void clearDataLossFlag() {
-    if (possibleDataLoss) {
-      state.sync(); // From now on, only that file tells which logs may lack their end.
+    // Without the flag, only the state file tells which logs may lack their end.
+    if (possibleDataLoss && !state.sync()) {
+      return;
     }
     boolean marked =
         HostCrashDetector.write(

@@ -1,14 +1,17 @@
 package io.castellan.server.kafka.log.dir;
 
 import io.castellan.server.storage.DurableFileOps;
-import io.castellan.server.storage.StateFile;
 import io.castellan.server.storage.StorageException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the {@link StateFile} in a partition's directory says. Used on the partition's lane. */
+/**
+ * An empty file in a partition's directory, which needs no free block. Used on the partition's
+ * lane.
+ */
 public enum ReplicaFlag {
   /**
    * The replica has been in sync and has lost no fsynced record since, which gives it a vote in the
@@ -31,33 +34,28 @@ public enum ReplicaFlag {
   }
 
   public boolean isSet(Path directory) {
-    return Files.exists(legacyFile(directory)) || StateFile.read(directory).has(key);
+    return Files.exists(file(directory));
   }
 
   /** Returns false if that has failed, as it may on a full disk. */
   public boolean set(Path directory, boolean value) {
     try {
-      StateFile state = StateFile.read(directory);
-      state.set(key, value ? "true" : null);
-      state.save();
-      DurableFileOps.delete(legacyFile(directory));
+      if (!value) {
+        DurableFileOps.delete(file(directory));
+      } else if (!isSet(directory)) {
+        DurableFileOps.fsyncParent(Files.createFile(file(directory)));
+      }
       return true;
-    } catch (StorageException e) {
-      if (!value || !e.isRetriable()) {
+    } catch (IOException | StorageException e) {
+      // A vote that is missing is safe, and is tried again often.
+      if (!value || this != INTACT) {
         LOG.warn("Cannot record whether a log is {} reason={}", key, e.getMessage());
       }
       return false;
     }
   }
 
-  /** Keeps the flag only if release 0.4 has set it, after another server has run. */
-  public void reset(Path directory) {
-    if (Files.notExists(legacyFile(directory))) {
-      set(directory, false);
-    }
-  }
-
-  private Path legacyFile(Path directory) {
+  private Path file(Path directory) {
     return directory.resolve("castellan." + key);
   }
 }

@@ -63,17 +63,55 @@ class DirectoryStateTest {
   }
 
   @Test
-  void aReplicasMarkersMigrate() throws IOException {
-    Path intact = Files.createFile(root.resolve("castellan.intact"));
-    Path tiered = Files.createFile(root.resolve("castellan.tiered"));
-    for (ReplicaFlag flag : ReplicaFlag.values()) {
-      flag.reset(root);
-      assertTrue(flag.isSet(root) && flag.set(root, true));
+  void aReplicasFlagsAreTheFilesOfRelease04() {
+    for (boolean value : new boolean[] {true, true, false}) {
+      assertTrue(ReplicaFlag.INTACT.set(root, value) && ReplicaFlag.TIERED.set(root, !value));
+      assertEquals(value, Files.exists(root.resolve("castellan.intact")));
+      assertEquals(!value, Files.exists(root.resolve("castellan.tiered")));
     }
-    assertFalse(Files.exists(intact) || Files.exists(tiered));
-    ReplicaFlag.INTACT.reset(root);
-    assertFalse(ReplicaFlag.INTACT.isSet(root));
-    assertTrue(ReplicaFlag.TIERED.isSet(root));
+  }
+
+  @Test
+  void anAcceptedRefusalCoversNoOtherPartition() {
+    DirectoryState state = new DirectoryState(root);
+    state.setRefusal(Fault.LOGS_OLDER, "a-0");
+    state.sync();
+    state.requestAcceptance();
+    assertTrue(new DirectoryState(root).isAccepted(Fault.LOGS_OLDER, Set.of(A)));
+    assertFalse(new DirectoryState(root).isAccepted(Fault.LOGS_OLDER, Set.of(A, B)));
+  }
+
+  @Test
+  void theDoubtOfManyLogsFitsOnAFullDisk() throws IOException {
+    assumeTrue(Files.exists(Path.of("/dev/full")));
+    DirectoryState state = new DirectoryState(root);
+    state.setId("id");
+    state.sync();
+    for (int i = 0; i < 1000; i++) {
+      Files.createDirectory(root.resolve("a-" + i));
+      state.setTailInDoubt(new TopicPartition("a", i), true);
+    }
+    Path full =
+        Files.createSymbolicLink(root.resolve(StateFile.NAME + ".tmp"), Path.of("/dev/full"));
+    state.syncRun();
+    Files.deleteIfExists(full);
+    new DirectoryState(root).sync();
+    assertEquals("id", new DirectoryState(root).id());
+    assertTrue(new DirectoryState(root).isTailInDoubt(A));
+  }
+
+  @Test
+  void aCrashIsRememberedWhileTheDoubtCannotBeWritten() throws IOException {
+    Files.createDirectory(root.resolve("a-0"));
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      directory.markPossibleDataLoss();
+      directory.state().setTailInDoubt(A, true);
+      Files.createDirectories(root.resolve(StateFile.NAME + ".tmp/obstacle"));
+      directory.clearDataLossFlag();
+    }
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertTrue(directory.mayHaveLostRecords());
+    }
   }
 
   @Test
@@ -82,7 +120,7 @@ class DirectoryStateTest {
     LogDirectoryReport.of(root).losses().get(0).accept().run();
     DirectoryState started = new DirectoryState(root);
     started.addLost(Map.of(A, DirectoryState.REMOVED, B, DirectoryState.REMOVED));
-    assertFalse(started.isAccepted(Fault.LOGS_OLDER));
+    assertFalse(started.isAccepted(Fault.LOGS_OLDER, Set.of(A)));
     assertEquals(Set.of(B), new DirectoryState(root).lostLogs());
   }
 

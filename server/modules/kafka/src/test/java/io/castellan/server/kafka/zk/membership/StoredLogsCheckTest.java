@@ -11,8 +11,8 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.dir.DirectoryState;
 import io.castellan.server.kafka.log.dir.LogDirectoryReport;
-import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.zk.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.zk.controller.BrokerMembershipTestBase;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
@@ -154,9 +154,26 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
       Files.writeString(starts, TextChecksum.append(id + " 6 7 -\n"));
       run(broker, "a");
       assertFalse(Files.exists(starts));
-      assertFalse(ReplicaFlag.INTACT.isSet(dir.resolve("t-0")), "0.4 may have withdrawn the vote");
       assertFalse(read(ZNODE).contains(" "), "0.4 must find no entry");
-      ReplicaFlag.INTACT.set(dir.resolve("t-0"), true);
+    }
+  }
+
+  @Test
+  void aBrokerIsNotAloneIfAStoppedApacheBrokerSharesItsPartitions() throws Exception {
+    Map<String, String> config = properties("");
+    config.put("castellan.accept.loss", "alone");
+    ZkBrokerLifecycle broker = newBroker(BrokerMembershipConfig.of(BrokerConfig.of(config)), null);
+    broker.resolveIdentity(OptionalInt.empty()).get();
+    broker.join(stateChangeApplier, () -> ENDPOINTS, () -> false).get();
+    for (List<Integer> replicas : List.of(List.of(BROKER), List.of(BROKER, 9))) {
+      String topic = "t" + replicas.size();
+      createTopic(broker, topic, new TreeMap<>(Map.of(0, replicas)));
+      awaitImage(broker, image -> leads(image, topic, 0));
+      try (LogDirectories directories = LogDirectories.open(List.of(dir))) {
+        broker.onDirectoriesOpened(directories);
+        broker.checkDirectories();
+        assertEquals(replicas.size() == 1, directories.acceptsLoss());
+      }
     }
   }
 
