@@ -5,9 +5,13 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.dir.TruncatedRecords;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Protects a follower's log from which records are removed because later ones replace them: by
@@ -36,13 +40,18 @@ final class CompactionGuard {
 
   private boolean deletedWhilePaused;
 
+  /** The glob of the files that hold the old log while it is fetched again. */
+  private @Nullable Path copy;
+
   CompactionGuard(Partition partition) {
     this.partition = partition;
   }
 
   /** Returns whether a Fetch response with this high watermark may cause an fsync. */
   boolean mayFlush(long highWatermark) {
-    return neededOffset != NONE || (highWatermark > log().logEndOffset() && replacesRecords());
+    return neededOffset != NONE
+        || copy != null
+        || (highWatermark > log().logEndOffset() && replacesRecords());
   }
 
   /**
@@ -127,6 +136,35 @@ final class CompactionGuard {
     boolean closed = view.floorIndex(offset) < view.segments().length - 1;
     return offset < Math.max(view.cleanerOffset(), neededOffset)
         || (log().config().compact() && committed && (closed || crashed));
+  }
+
+  /**
+   * Keeps the log's records for the time of a {@link #refetch}, because all followers may start one
+   * at once. Returns where they are.
+   */
+  String keepCopy() {
+    try {
+      if (copy == null) {
+        copy = TruncatedRecords.keep(log(), log().view().segments()[0].baseOffset());
+      }
+      return copy.toString();
+    } catch (IOException | StorageException e) {
+      return "none (" + e.getMessage() + ")";
+    }
+  }
+
+  void onCaughtUp() {
+    if (copy != null) {
+      log().flush();
+      deleteCopy();
+    }
+  }
+
+  void deleteCopy() {
+    if (copy != null) {
+      TruncatedRecords.delete(copy);
+      copy = null;
+    }
   }
 
   /** Takes the replica out of the ISR, after which it fetches the whole log again. */

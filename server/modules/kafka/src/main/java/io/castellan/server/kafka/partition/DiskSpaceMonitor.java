@@ -120,6 +120,10 @@ final class DiskSpaceMonitor {
     return outOfDescriptors ? LocalFault.Kind.NO_DESCRIPTORS : null;
   }
 
+  boolean hadFaultSince(long monotonicMs) {
+    return fault() != null || nextRetryMs.get() > monotonicMs;
+  }
+
   /** Keeps {@link #fault} current while nothing is appended. Call it on a lane that may block. */
   void watch(Lane lane) {
     lane.schedule(

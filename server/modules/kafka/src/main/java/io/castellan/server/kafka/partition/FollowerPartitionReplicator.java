@@ -41,6 +41,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private final PartitionReplicationStats stats;
   private final ReplicaFetcherService fetchers;
   private final boolean hasTieredStorage;
+  private final long maxLagMs;
   private final @Nullable UncleanRecovery recovery;
   private final CompactionGuard compaction;
 
@@ -57,6 +58,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private long remoteStartOffset;
 
   private boolean hasRestarted;
+  private boolean verificationScheduled;
   private long nextAskMs = Long.MIN_VALUE;
 
   private volatile long leaderHighWatermark;
@@ -71,6 +73,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     this.recovery = partition.recovery();
     this.compaction = partition.compactionGuard();
     this.stats = context.stats();
+    this.maxLagMs = Math.min(context.maxLagMs(), Integer.MAX_VALUE);
     this.fetchers = context.fetchers();
     this.hasTieredStorage = context.remoteLogs() != null;
     this.stateMachine = new FollowerFetchStateMachine(fetchers.truncateOnFetch(), this);
@@ -224,8 +227,9 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
             Level.WARN,
             "This replica has dropped older records for newer ones that the leader lacks; fetching the whole log again",
             partition.topicPartition(),
-            "leader={}",
-            leader);
+            "leader={} copy={}",
+            leader,
+            compaction.keepCopy());
     compaction.refetch();
     return STOP;
   }
@@ -236,7 +240,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
    */
   private String keepTail(long offset) {
     try {
-      return TruncatedRecords.keep(log(), offset);
+      return TruncatedRecords.keep(log(), offset).toString();
     } catch (IOException | StorageException e) {
       return "none (" + e.getMessage() + ")";
     }
@@ -268,7 +272,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     if (recovery == null
         && (logEndOffset() == highWatermark
             || (logEndOffset() > highWatermark && latestEpoch() == leaderEpoch))) {
-      partition.dataLossHandler().onTailVerified();
+      onCaughtUp();
     }
     if (failed) {
       failed = false;
@@ -284,9 +288,37 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     return nextAction();
   }
 
+  /**
+   * An ISR member holds the high watermark at its own end, however much more the leader has
+   * recovered. It is complete once it has a record of this epoch. On an idle partition it waits
+   * until the leader would have removed it for lagging.
+   */
+  private void onCaughtUp() {
+    compaction.onCaughtUp();
+    ReplicaDataLossHandler loss = partition.dataLossHandler();
+    if (!loss.isTailInDoubt()) {
+      return;
+    }
+    if (latestEpoch() == leaderEpoch || !partition.isInIsr()) {
+      loss.onTailVerified();
+    } else if (!verificationScheduled) {
+      verificationScheduled = true;
+      partition
+          .executor()
+          .schedule(
+              2 * maxLagMs,
+              () -> {
+                if (isCurrent()) {
+                  loss.onTailVerified();
+                }
+              });
+    }
+  }
+
   /** A paused replica still deletes what the leader deletes, which may be what frees its disk. */
   NextReplicaFetcherStep whilePaused() {
     failed = true;
+    compaction.deleteCopy();
     long nowMs = partition.lane().clock().monotonicMs();
     if (nowMs < nextAskMs) {
       return BACK_OFF;

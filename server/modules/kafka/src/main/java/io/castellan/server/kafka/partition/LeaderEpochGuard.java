@@ -8,8 +8,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Keeps a replica from leading in an epoch that its log has already passed, as restored metadata
- * would have it. Followers could no longer tell where their logs diverge.
+ * Keeps a replica from leading in an epoch that its log, or a follower's, has already passed, as
+ * restored metadata would have it. Followers could no longer tell where their logs diverge.
  *
  * <p>No request sets an epoch. So the replica reports a failure, and recovers once it is not the
  * leader; the controller starts a new epoch at each of these steps. Thread-safe.
@@ -18,7 +18,7 @@ public final class LeaderEpochGuard {
   private static final Logger log = LoggerFactory.getLogger(LeaderEpochGuard.class);
 
   /** A batch's epoch has no checksum, and a larger distance is taken for damage. */
-  private static final int MAX_STEPS = 10_000;
+  static final int MAX_STEPS = 10_000;
 
   private final Set<TopicPartition> behind = ConcurrentHashMap.newKeySet();
   private volatile boolean enabled;
@@ -35,7 +35,7 @@ public final class LeaderEpochGuard {
   /** Runs on the partition's lane. */
   boolean mayLead(Partition partition, int epoch) {
     TopicPartition id = partition.topicPartition();
-    int used = partition.view().latestLeaderEpoch();
+    int used = partition.usedEpoch();
     // A leader that restarts in ZooKeeper mode may continue its own epoch.
     if (!enabled
         || epoch > used

@@ -115,6 +115,11 @@ public final class Partition {
 
   private volatile @Nullable UncleanRecovery recovery;
 
+  /**
+   * The latest leader epoch beyond the metadata's that a recovery has found in a follower's log.
+   */
+  private int followerEpoch = -1;
+
   /** Whether {@link #config} is the topic's config rather than the broker defaults. */
   private boolean configured;
 
@@ -217,6 +222,10 @@ public final class Partition {
 
   PartitionRole role() {
     return role;
+  }
+
+  boolean isInIsr() {
+    return role.isr().contains(brokerId);
   }
 
   public TopicConfig config() {
@@ -415,6 +424,29 @@ public final class Partition {
           }
         });
     return recovery == null;
+  }
+
+  /**
+   * Gives the role up, so that the {@link LeaderEpochGuard} declines it when it is sent again.
+   * Returns false if that has been tried.
+   */
+  boolean resignUntilAfter(int epoch) {
+    onStop();
+    if (epoch <= followerEpoch) {
+      return false;
+    }
+    followerEpoch = epoch;
+    dataLossHandler.requestLeaderAndIsr();
+    return true;
+  }
+
+  /** Returns the latest leader epoch that any replica is known to have in its log. */
+  int usedEpoch() {
+    return Math.max(followerEpoch, view().latestLeaderEpoch());
+  }
+
+  boolean hadDiskFaultSince(long monotonicMs) {
+    return diskSpace.hadFaultSince(monotonicMs);
   }
 
   private void postpone(LeaderAndIsrPartitionState state) {

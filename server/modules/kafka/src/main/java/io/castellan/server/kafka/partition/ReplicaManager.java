@@ -12,6 +12,7 @@ import io.castellan.server.kafka.metadata.AssignedReplica;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -185,9 +186,11 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         .forEach(
             (partition, cause) -> corruptLogs.put(partition, String.valueOf(cause.getMessage())));
     lostLogGuard.onLoaded(loader.loadedLogs());
+    Map<Partition, LogDirectory> opened = new HashMap<>();
     for (PartitionLogStartupLoader.LoadedLog entry : loader.loadedLogs()) {
       Partition partition = newPartition(entry.directory(), entry.partitionLog());
       entry.owner().put(partition);
+      opened.put(partition, entry.directory());
       entry.partitionLog().highestProducerId().ifPresent(highestProducerIds::add);
       partition.dataLossHandler().restore();
       checkForLostRecords(partition, entry.directory());
@@ -204,6 +207,8 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         .map(PartitionLogStartupLoader.LoadedLog::directory)
         .distinct()
         .forEach(directories::suspect);
+    // The other logs on such a disk may have lost records above their checkpoints.
+    opened.forEach((partition, directory) -> partition.dataLossHandler().onOpened(directory));
   }
 
   /** Returns true if the partition has a log in which recovery found no damage and no loss. */

@@ -52,7 +52,7 @@ final class UncleanRecovery {
 
   /**
    * Takes the recovery that the new epoch interrupts, if any, so that the wait does not start
-   * again.
+   * again, unless that one had found a better log.
    */
   UncleanRecovery(
       Partition partition,
@@ -65,7 +65,7 @@ final class UncleanRecovery {
     this.silent = new TreeSet<>(state.replicas());
     silent.remove(state.leader());
     long waitMs = isFsynced() ? Math.min(FSYNCED_WAIT_MS, lookup.timeoutMs()) : lookup.timeoutMs();
-    if (interrupted != null) {
+    if (interrupted != null && interrupted.target == null) {
       waitMs = Math.min(waitMs, Math.max(NOTICE_MS, interrupted.deadlineMs - nowMs()));
     }
     this.deadlineMs = nowMs() + waitMs;
@@ -140,9 +140,21 @@ final class UncleanRecovery {
   }
 
   private void onLogEnd(int broker, LeaderEpochEndOffset end) {
-    // Only restored metadata is behind a log, and a leader cannot append after a later epoch.
     if (end.epoch() <= leaderEpoch) {
       ends.put(broker, end);
+    } else if (end.epoch() - leaderEpoch <= LeaderEpochGuard.MAX_STEPS) {
+      // Only restored metadata is behind a log, and a leader cannot append after a later epoch.
+      target = end;
+      if (!partition.resignUntilAfter(end.epoch())) {
+        report(
+            Level.ERROR,
+            "The partition stays offline, because a replica has later leader epochs than the metadata, and skipping them needs metadata.version 3.7-IV2",
+            "broker={} leaderEpoch={} logEpoch={}",
+            broker,
+            leaderEpoch,
+            end.epoch());
+      }
+      return;
     }
     silent.remove(broker);
     if (silent.isEmpty()) {
@@ -165,6 +177,7 @@ final class UncleanRecovery {
   /** Gives up on a follower that sends nothing for a whole timeout. */
   private void watch(FollowerPartitionReplicator fetch) {
     long bytes = partition.appendedBytes();
+    long sinceMs = nowMs();
     partition
         .executor()
         .schedule(
@@ -174,6 +187,13 @@ final class UncleanRecovery {
                 return;
               }
               if (partition.appendedBytes() > bytes) {
+                watch(fetch);
+              } else if (partition.hadDiskFaultSince(sinceMs)) {
+                report(
+                    Level.WARN,
+                    "This leader cannot store the records that it lost in a crash, so the partition is offline until disk space and file descriptors are available",
+                    "directory={}",
+                    partition.logDirectory());
                 watch(fetch);
               } else {
                 report(

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.kafka.partition.ReplicaTrio.Replica;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
+import io.castellan.testing.Await;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,7 +35,7 @@ class CompactionGuardTest {
   /** In this history, recovery deletes a segment that the next cut could bring back. */
   private static final int FIRST_SEED = 13;
 
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 2);
+  private static final int SEEDS = Integer.getInteger("castellan.seeds", 3);
 
   @TempDir Path root;
 
@@ -81,6 +83,31 @@ class CompactionGuardTest {
       trio.replicate();
       assertEquals("old", trio.get(2).table().get("key"));
     }
+  }
+
+  @Test
+  void oldLogIsKeptUntilItHasBeenFetchedAgain() throws Exception {
+    try (ReplicaTrio trio = partlyCopied()) {
+      trio.get(0).stop();
+      trio.elect(1);
+      Replica follower = trio.get(2);
+      Await.strictly(() -> follower.fetch() && follower.handle().partition().isOffline());
+      long bytes = follower.handle().view().sizeInBytes();
+      follower.fetch();
+      assertEquals(bytes, keptBytes(follower));
+      follower.catchUp();
+      assertEquals(0, keptBytes(follower));
+    }
+  }
+
+  private static long keptBytes(Replica replica) throws IOException {
+    long bytes = 0;
+    try (var files = Files.list(replica.disk.root())) {
+      for (Path file : files.toList()) {
+        bytes += file.toString().endsWith(".truncated.log") ? Files.size(file) : 0;
+      }
+    }
+    return bytes;
   }
 
   /** Replica 0 has only the key's new value, 1 only the old one, and 2 neither yet. */
@@ -180,7 +207,8 @@ class CompactionGuardTest {
       List<Replica> punctual = new ArrayList<>(trio.replicas);
       Replica late = oneIsLate ? punctual.remove((leader + 1 + random.nextInt(2)) % 3) : null;
       if (oneIsLate) {
-        trio.replicate(); // Only a replica that was in sync can do without its leader.
+        // Only a replica that was in sync can do without its leader. The late one may lag.
+        punctual.forEach(Replica::catchUp);
       }
       for (Replica replica : trio.replicas) {
         replica.cutPower(random.nextBoolean() ? null : random.nextLong());

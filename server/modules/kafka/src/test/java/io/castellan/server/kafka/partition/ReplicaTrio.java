@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Three real replicas of one partition, on disks that lose what was not fsynced. The caller is
- * their controller and their network. The leader is alone in the ISR, so the followers may lag
- * freely.
+ * their controller and their network. By default the leader is alone in the ISR, so the followers
+ * may lag freely.
  */
 final class ReplicaTrio implements AutoCloseable {
   /** Each replica knows itself by this id, and the others by their index. */
@@ -66,11 +66,19 @@ final class ReplicaTrio implements AutoCloseable {
   /** If set, a replica that is down stays silent. Otherwise the leader gives up on it at once. */
   volatile long timeoutMs;
 
+  /** Whether all are in the ISR, as the ZooKeeper controller leaves it if it suspects them all. */
+  boolean wholeIsr;
+
+  /** Whether other partitions use up the bytes of each Fetch response. */
+  boolean starved;
+
+  long maxLagMs = 600_000;
+
   private final Path root;
   private final TopicPartition id;
   private final Map<String, String> config;
   private int leader;
-  private int epoch;
+  int epoch;
 
   ReplicaTrio(Path root, String topic, Map<String, String> config) throws IOException {
     this.root = root;
@@ -172,7 +180,7 @@ final class ReplicaTrio implements AutoCloseable {
   final class Replica implements ReplicaFetcherService, LogEndLookup {
     final AtomicInteger lookups = new AtomicInteger();
     private final int index;
-    private FaultyDisk disk = FaultyDisk.over(Files.createTempDirectory(root, "disk"));
+    FaultyDisk disk = FaultyDisk.over(Files.createTempDirectory(root, "disk"));
     private volatile @Nullable ReplicaManagerFixture broker;
     private volatile @Nullable FollowerHandle fetching;
 
@@ -188,7 +196,7 @@ final class ReplicaTrio implements AutoCloseable {
               List.of(disk.root()),
               config,
               new ReplicationContext(
-                  alone.maxLagMs(),
+                  maxLagMs,
                   alone.isrEligibility(),
                   alone.isrChangeSubmitter(),
                   this,
@@ -220,17 +228,15 @@ final class ReplicaTrio implements AutoCloseable {
     }
 
     void takeRole() {
+      assertEquals(ErrorCode.NONE, offerRole());
+    }
+
+    ErrorCode offerRole() {
       IntUnaryOperator local = other -> other == index ? SELF : other;
       int leaderId = local.applyAsInt(leader);
-      assertEquals(
-          ErrorCode.NONE,
-          broker()
-              .applyLeaderAndIsr(
-                  id,
-                  leaderId,
-                  epoch,
-                  List.of(leaderId),
-                  IntStream.range(0, 3).map(local).boxed().toList()));
+      List<Integer> all = IntStream.range(0, 3).map(local).boxed().toList();
+      return broker()
+          .applyLeaderAndIsr(id, leaderId, epoch, wholeIsr ? all : List.of(leaderId), all);
     }
 
     ReplicaManagerFixture broker() {
@@ -245,6 +251,23 @@ final class ReplicaTrio implements AutoCloseable {
       ReplicaManagerFixture.await(
           CompletableFuture.runAsync(
               () -> task.accept(handle().partition().log()), handle().partition().executor()));
+    }
+
+    boolean isInDoubt() {
+      return broker().directories.online().get(0).state().isTailInDoubt(id);
+    }
+
+    /** Returns the broker from which this replica was last told to fetch, or -1. */
+    int source() {
+      FollowerHandle follower = fetching;
+      return follower == null ? -1 : follower.leader();
+    }
+
+    /** Returns when the replica's timers of up to this delay have run. */
+    void awaitTimers(long delayMs) {
+      CompletableFuture<Void> due = new CompletableFuture<>();
+      onLog(log -> handle().partition().executor().schedule(delayMs, () -> due.complete(null)));
+      ReplicaManagerFixture.await(due);
     }
 
     void fsync() {
@@ -308,7 +331,10 @@ final class ReplicaTrio implements AutoCloseable {
         respond(done -> follower.onOutOfRange(view.logStartOffset(), view.logEndOffset(), done));
       } else {
         ByteBuf records =
-            bytes(view.read(fetch.offset(), FETCH_BYTES, FetchIsolation.LOG_END, true).slice());
+            starved
+                ? Unpooled.EMPTY_BUFFER
+                : bytes(
+                    view.read(fetch.offset(), FETCH_BYTES, FetchIsolation.LOG_END, true).slice());
         respond(
             done -> follower.onFetched(records, view.highWatermark(), view.logStartOffset(), done));
         return records.isReadable() || handle().partition().isOffline();
@@ -317,7 +343,9 @@ final class ReplicaTrio implements AutoCloseable {
     }
 
     private void respond(Consumer<Consumer<NextReplicaFetcherStep>> response) {
-      assertFalse(call(response) instanceof NextReplicaFetcherStep.BackOff);
+      assertFalse(
+          call(response) instanceof NextReplicaFetcherStep.BackOff
+              && !handle().partition().hadDiskFaultSince(Long.MIN_VALUE));
     }
 
     /** Returns the last value of each key, as a consumer of this replica would find it. */

@@ -8,13 +8,17 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.partition.ReplicaTrio.Replica;
 import io.castellan.testing.Await;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class UncleanRecoveryTest {
   private static final Map<String, String> ALL = Map.of("a", "1", "b", "2", "c", "3");
@@ -58,9 +62,9 @@ class UncleanRecoveryTest {
   @Test
   void waitForAReplicaThatStaysDownEnds() throws Exception {
     try (ReplicaTrio trio = staggered()) {
-      trio.timeoutMs = 100;
+      trio.timeoutMs = 1000;
       trio.cutPower(0, 1);
-      trio.elect(1);
+      trio.elect(0);
       assertEquals(Map.of("a", "1", "b", "2"), trio.leader().table());
     }
   }
@@ -68,11 +72,117 @@ class UncleanRecoveryTest {
   @Test
   void replicaThatSendsNothingIsGivenUp() throws Exception {
     try (ReplicaTrio trio = staggered()) {
-      trio.timeoutMs = 100;
+      trio.timeoutMs = 1000;
       trio.cutPower(0, 1, 2);
       trio.appoint(0);
-      Await.strictly(() -> trio.leader().handle().role().isLeader());
-      assertEquals(Map.of("a", "1"), trio.leader().table());
+      Await.strictly(() -> trio.leader().source() == 2);
+      trio.get(2).stop();
+      trio.awaitLeader();
+      assertEquals(Map.of("a", "1", "b", "2"), trio.leader().table());
+    }
+  }
+
+  @Test
+  void leaderWithAFullDiskGivesNothingUp() throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.timeoutMs = 500;
+      trio.cutPower(0, 1, 2);
+      trio.appoint(0);
+      trio.leader().disk.setFreeSpace(0);
+      Await.strictly(() -> trio.leader().fetch());
+      trio.leader().awaitTimers(2 * trio.timeoutMs);
+      trio.leader().disk.heal();
+      Await.strictly(() -> !trio.leader().fetch());
+      trio.awaitLeader();
+      assertEquals(ALL, trio.leader().table());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void leaderResignsUntilRestoredMetadataHasPassedAFollowersEpoch(boolean skipsEpochs)
+      throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.epoch = 11;
+      trio.elect(2);
+      trio.put("d", "4");
+      trio.leader().fsync();
+      trio.cutPower(0, 1, 2);
+      if (skipsEpochs) {
+        trio.get(0).broker().replicaManager.epochGuard().enable();
+      }
+      trio.epoch = 7;
+      trio.appoint(0);
+      Await.strictly(() -> trio.leader().broker().leaderAndIsrRequests.get() > 0);
+      assertEquals(
+          skipsEpochs ? ErrorCode.KAFKA_STORAGE_ERROR : ErrorCode.NONE, trio.leader().offerRole());
+      Await.strictly(() -> trio.leader().handle().role().leaderEpoch() < 0);
+
+      trio.epoch = 12;
+      trio.elect(0);
+      assertEquals("4", trio.leader().table().get("d"));
+    }
+  }
+
+  @Test
+  void isrMemberThatHoldsTheHighWatermarkBackStaysInDoubt() throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.wholeIsr = true;
+      trio.cutPower(0, 1, 2);
+      trio.elect(2);
+      trio.leader().onLog(log -> log.updateHighWatermark(1));
+      trio.starved = true;
+      trio.get(0).fetch();
+      trio.starved = false;
+      trio.elect(0);
+      assertEquals(ALL, trio.leader().table());
+    }
+  }
+
+  @Test
+  void isrMemberOfAnIdlePartitionDoesNotStayInDoubt() throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.wholeIsr = true;
+      trio.maxLagMs = 50;
+      trio.cutPower(0, 1, 2);
+      trio.elect(2);
+      trio.leader().onLog(log -> log.updateHighWatermark(3));
+      trio.replicate();
+      Await.strictly(() -> !trio.get(0).isInDoubt());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void newEpochDuringTheFetchWaitsForTheSourceAgain() throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.timeoutMs = 2000;
+      trio.cutPower(0, 1, 2);
+      trio.appoint(0);
+      Await.strictly(() -> trio.leader().source() == 2);
+      trio.get(2).stop();
+      trio.timeoutMs = 600_000;
+      trio.appoint(0);
+      trio.leader().awaitTimers(3100);
+      trio.get(2).start();
+      trio.get(2).takeRole();
+      trio.awaitLeader();
+      assertEquals(ALL, trio.leader().table());
+    }
+  }
+
+  @Test
+  void logBelowItsCheckpointPutsTheOthersOnItsDiskInDoubt() throws Exception {
+    TopicPartition other = new TopicPartition("other", 0);
+    try (var broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+      for (TopicPartition id : List.of(new TopicPartition("short", 0), other)) {
+        broker.becomeLeader(id, 1);
+        broker.assertAppends(id, "a");
+      }
+    }
+    Files.write(root.resolve("short-0/00000000000000000000.log"), new byte[0]);
+    try (var broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+      assertTrue(broker.directories.online().get(0).state().isTailInDoubt(other));
     }
   }
 

@@ -8,12 +8,15 @@ import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a copy of what a follower is about to truncate. The copies are plain files in the log
@@ -21,6 +24,7 @@ import java.util.UUID;
  * names begin and end as a segment's do, so that {@code kafka-dump-log.sh} reads them.
  */
 public final class TruncatedRecords {
+  private static final Logger LOG = LoggerFactory.getLogger(TruncatedRecords.class);
   private static final int MAX_TOPIC_LENGTH = 160;
 
   private TruncatedRecords() {}
@@ -29,7 +33,7 @@ public final class TruncatedRecords {
    * Copies a log's records from an offset on, and returns a glob for the files. Whole segments are
    * linked, since a truncation only unlinks them. Runs on the log's lane.
    */
-  public static String keep(PartitionLog log, long fromOffset) throws IOException {
+  public static Path keep(PartitionLog log, long fromOffset) throws IOException {
     String topic = log.topicPartition().topic();
     String suffix =
         ".%s-%d.%s.truncated.log"
@@ -53,7 +57,21 @@ public final class TruncatedRecords {
       }
     }
     DurableFileOps.fsyncDirectory(directory);
-    return directory + "/*" + suffix;
+    return directory.resolve("*" + suffix);
+  }
+
+  /** Deletes the files of a glob that {@link #keep} has returned. A failure is only logged. */
+  public static void delete(Path glob) {
+    Path directory = requireNonNull(glob.getParent());
+    String suffix = glob.getFileName().toString().substring(1);
+    try {
+      LogDirectory.listNames(directory).stream()
+          .filter(name -> name.endsWith(suffix))
+          .forEach(name -> SegmentFiles.delete(directory.resolve(name)));
+    } catch (StorageException e) {
+      LOG.warn(
+          "Cannot delete a copy that is no longer needed files={} reason={}", glob, e.getMessage());
+    }
   }
 
   private static void copy(Path source, long start, long end, Path target) throws IOException {
