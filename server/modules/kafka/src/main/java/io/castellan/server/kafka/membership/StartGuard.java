@@ -126,6 +126,13 @@ public final class StartGuard {
     }
   }
 
+  /** A stopped Apache broker leaves nothing in ZooKeeper but its replicas. */
+  private boolean isAlone() throws Exception {
+    return runs.isAlone()
+        && await(store.topics().assignedTo(brokerId)).values().stream()
+            .allMatch(replica -> replica.replicaCount() == 1);
+  }
+
   private Map<TopicPartition, Replica> replicas(Map<TopicPartition, String> homes)
       throws Exception {
     assigned = await(store.topics().assignedTo(brokerId));
