@@ -13,7 +13,8 @@ import java.util.Set;
  * <p>A replica that cannot work leaves the ISR, and does not fetch until it works again. Every
  * election chooses from the ISR, so neither the controller nor a balancer has to know why, and none
  * can hand the partition back. The last member of an ISR stays, and serves reads and deletions.
- * Followers go before the leader, so a fault that all replicas have moves no leadership.
+ * Followers go before the leader, so a fault that all replicas have moves no leadership. The
+ * exception is a stuck broker, which leaves without knowing whether the others are stuck too.
  *
  * <p>Only availability depends on the timing. The controller changes the ISR as it does for a
  * failed disk, and if all members leave at once, the last one is elected again.
