@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.inspect.InspectCommand;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.server.kafka.log.dir.DirectoryState;
+import io.castellan.server.storage.StateFile;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -371,6 +373,90 @@ class LostLogsTest {
       config.put("log.dirs", directory.resolve("third").toString());
       cluster.start(2);
       Await.strictly(() -> !lines.containing("fault=ONLY_LOG_LOST").isEmpty());
+    }
+  }
+
+  /** Starts a controller, and the brokers 2 and 3 with a replica each. Returns the configs. */
+  private static List<Map<String, String>> startPair(KraftTestCluster cluster, String quorum)
+      throws Exception {
+    var configs =
+        IntStream.rangeClosed(1, 3)
+            .mapToObj(id -> cluster.define(id, id == 1 ? "controller" : "broker", config(quorum)))
+            .toList();
+    configs.forEach(config -> config.put("controlled.shutdown.max.retries", "1"));
+    cluster.start(1, 2, 3);
+    awaitIsr(cluster, 2, 0);
+    create(cluster, 2, 3);
+    produce(cluster, "a");
+    return configs;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"raft,true", "raft,false", "zookeeper,true", "zookeeper,false"})
+  void anOlderIsrIsRefusedOnlyIfAMemberCannotKnowThatItFellBehind(String quorum, boolean killed)
+      throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
+      var configs = startPair(cluster, quorum);
+      try (Admin admin = cluster.admin()) {
+        // KRaft records the clean stop only of a broker that leads something.
+        admin.createTopics(List.of(new NewTopic("led", Map.of(0, List.of(3, 2))))).all().get();
+      }
+      copy(cluster.logDir(1), directory.resolve("backup"));
+      if (killed) {
+        cluster.kill(3);
+      } else {
+        cluster.stop(3);
+      }
+      produce(cluster, "b");
+      cluster.stop(2);
+      cluster.stop(1);
+
+      configs.get(0).put("log.dirs", directory.resolve("backup").toString());
+      cluster.start(1);
+      if (killed) {
+        String refusal = assertThrows(StartException.class, () -> cluster.start(2)).toString();
+        assertTrue(refusal.contains("fault=METADATA_"), refusal);
+        return;
+      }
+      // This start fails after the broker has compared its metadata, and before it registers.
+      Path file = cluster.logDir(3).resolve(StateFile.NAME);
+      byte[] intact = Files.readAllBytes(file);
+      DirectoryState state = new DirectoryState(cluster.logDir(3));
+      state.adoptRun(state.run().directories().keySet().iterator().next(), Integer.MAX_VALUE);
+      state.sync();
+      assertThrows(StartException.class, () -> cluster.start(3));
+      Files.write(file, intact);
+
+      cluster.start(2);
+      cluster.start(3);
+      produce(cluster, "c");
+      assertEquals(List.of("a", "b"), values(cluster, 2).subList(0, 2));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"raft", "zookeeper"})
+  void aShortLeaderSkipsTheLaterEpochsOfAFollowerAndFetchesItsRecords(String quorum)
+      throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
+      startPair(cluster, quorum);
+      String name = "orders-0/00000000000000000000.log";
+      Path segment = cluster.logDir(2).resolve(name);
+      byte[] first = Files.readAllBytes(segment);
+      produce(cluster, "b");
+      cluster.stop(2);
+      cluster.stop(3);
+      Files.write(cluster.logDir(3).resolve(name), first);
+      Files.write(
+          segment,
+          ByteBuffer.wrap(Files.readAllBytes(segment))
+              .putInt(first.length + Long.BYTES + Integer.BYTES, 12)
+              .array());
+      Files.delete(segment.resolveSibling("leader-epoch-checkpoint"));
+
+      cluster.start(2, 3);
+      produce(cluster, "c");
+      assertEquals(List.of("a", "b"), values(cluster, 2).subList(0, 2));
     }
   }
 

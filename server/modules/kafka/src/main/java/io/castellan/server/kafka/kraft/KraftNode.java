@@ -136,7 +136,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
                 config, raft, local.with(bootstrap, local.offset()), bootstrap, lane, state, stats)
             : null;
     controller = role;
-    loader = new MetadataLoader(settings, raft, role, state, previousRun::onAheadOfControllers);
+    loader = new MetadataLoader(settings, raft, role, state, previousRun::mayDrop);
     ListenerSecurityFactory security =
         ListenerSecurityFactory.forControllers(
             user ->

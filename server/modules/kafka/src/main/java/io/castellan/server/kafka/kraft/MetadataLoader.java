@@ -25,6 +25,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,7 @@ final class MetadataLoader implements RaftListener {
   private final MetadataReplay replay;
   private final @Nullable QuorumController controller;
   private final Account security;
-  private final Runnable onAhead;
+  private final Predicate<List<byte[]>> mayDrop;
   private final List<Runnable> imageListeners = new CopyOnWriteArrayList<>();
   private final List<Runnable> leaderListeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
@@ -48,8 +49,8 @@ final class MetadataLoader implements RaftListener {
       RaftClient raft,
       @Nullable QuorumController controller,
       Scope state,
-      Runnable onAhead) {
-    this.onAhead = onAhead;
+      Predicate<List<byte[]>> mayDrop) {
+    this.mayDrop = mayDrop;
     this.nodeId = settings.nodeId();
     this.raft = raft;
     this.replay = new MetadataReplay(settings.clusterId());
@@ -188,8 +189,7 @@ final class MetadataLoader implements RaftListener {
 
   @Override
   public boolean mayDrop(List<byte[]> values) {
-    onAhead.run();
-    return values.stream().allMatch(MetadataReplay::isRoutine);
+    return mayDrop.test(values);
   }
 
   @Override

@@ -19,6 +19,9 @@ public interface RunStore {
   /** Returns whether the cluster knows of no other broker. */
   boolean isAlone() throws Exception;
 
+  /** Returns a future for whether another broker's last run is known to have stopped cleanly. */
+  CompletableFuture<Boolean> hasStopped(int peer);
+
   /** Returns the number for a start or a stop of the registered broker. */
   long numberAfter(long highest);
 

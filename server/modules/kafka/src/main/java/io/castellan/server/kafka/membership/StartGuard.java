@@ -19,6 +19,7 @@ import io.castellan.server.kafka.membership.core.StartDecision.Directory;
 import io.castellan.server.kafka.membership.core.StartDecision.Replica;
 import io.castellan.server.kafka.membership.core.StartDecision.Verdict;
 import io.castellan.server.kafka.metadata.AssignedReplica;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.store.MetadataStore;
 import java.util.HashMap;
@@ -27,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
@@ -200,7 +202,7 @@ public final class StartGuard {
 
   /** The broker must be registered, so that a clone cannot outdate the original. */
   public void recordStart() throws Exception {
-    started = record(await(runs.lastRun()), false);
+    started = record(await(runs.lastRun()), false, false);
   }
 
   /** Returns the number of this run, or -1. Thread-safe. */
@@ -209,18 +211,34 @@ public final class StartGuard {
   }
 
   /** Records what the closed logs hold, unless the metadata has gone back to before this run. */
-  public void recordStop() throws Exception {
+  public void recordStop(ClusterImage image) throws Exception {
     try {
       BrokerRun stored = runs.lastRun().get(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS);
       if (stored.number() == started) {
-        record(stored, true);
+        record(stored, true, hasStraggler(image));
       }
     } catch (TimeoutException e) {
       log.debug("Cannot record this stop in the metadata", e);
     }
   }
 
-  private long record(BrokerRun stored, boolean isStop) throws Exception {
+  private boolean hasStraggler(ClusterImage image) throws Exception {
+    List<CompletableFuture<Boolean>> stops =
+        image.topics().values().stream()
+            .flatMap(topic -> topic.partitions().stream())
+            .flatMap(partition -> partition.laggingPeers(brokerId).stream())
+            .distinct()
+            .map(runs::hasStopped)
+            .toList();
+    for (CompletableFuture<Boolean> stopped : stops) {
+      if (!stopped.get(STOP_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private long record(BrokerRun stored, boolean isStop, boolean hasStraggler) throws Exception {
     long number =
         runs.numberAfter(
             found.values().stream()
@@ -249,9 +267,9 @@ public final class StartGuard {
     for (LogDirectory directory : writable) {
       Directory before = requireNonNull(found.get(directory));
       String digest = run.entry(before.id()).digest();
-      long written = isStop ? started : number;
-      boolean wasIdle = !digest.isEmpty() && digest.equals(before.own().digest());
-      directory.state().setRun(run, wasIdle ? Math.min(before.written(), written) : written);
+      directory
+          .state()
+          .setRun(run, isStop ? before.writtenAtStop(started, digest, hasStraggler) : number);
       directory.state().syncRun();
     }
     return number;

@@ -73,4 +73,11 @@ public record PartitionImage(
     List<Integer> safe = Stream.concat(isr.stream(), details.eligible().stream()).toList();
     return safe.isEmpty() ? details.lastKnownEligible() : safe;
   }
+
+  /** Returns the peers of a broker's replica that may lack committed records. */
+  public List<Integer> laggingPeers(int broker) {
+    return isr.size() == replicas.size() || !replicas.contains(broker)
+        ? List.of()
+        : replicas.stream().filter(id -> id != broker && !candidates().contains(id)).toList();
+  }
 }

@@ -51,7 +51,7 @@ final class MetadataLog implements RaftStorage {
   private final SnapshotStore snapshots;
   private final QuorumStateFile quorumState;
   private final DataLossFile lossFile;
-  private final StateFile stateFile;
+  private StateFile stateFile;
   private final CommittedOffsetFile committed;
   private final ElectionState storedElection;
   private final DataLoss loss;
@@ -348,6 +348,9 @@ final class MetadataLog implements RaftStorage {
   }
 
   private void setConflict(boolean exists) {
+    if (exists != stateFile.has(MetadataLogReport.CONFLICT)) {
+      stateFile = StateFile.read(directory); // A starting broker keeps a key there too.
+    }
     stateFile.set(MetadataLogReport.CONFLICT, exists ? "true" : null);
     try {
       stateFile.save();

@@ -152,11 +152,12 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void recordStart() throws Exception {
     requireNonNull(guard).recordStart();
+    node.previousRun().setAhead(false);
   }
 
   @Override
   public void recordStop() throws Exception {
-    requireNonNull(guard).recordStop();
+    requireNonNull(guard).recordStop(node.image().cluster());
   }
 
   @Override

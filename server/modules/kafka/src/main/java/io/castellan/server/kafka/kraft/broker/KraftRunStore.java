@@ -70,6 +70,17 @@ record KraftRunStore(KraftSettings settings, Supplier<MetadataImage> image, Long
   }
 
   @Override
+  public CompletableFuture<Boolean> hasStopped(int peer) {
+    return completedFuture(hasStopped(image.get(), peer));
+  }
+
+  /** A broker that leads nothing is merely fenced when it stops, which looks like a crash. */
+  static boolean hasStopped(MetadataImage image, int broker) {
+    RegisterBrokerRecord last = image.brokers().get(broker);
+    return last != null && last.inControlledShutdown();
+  }
+
+  @Override
   public long numberAfter(long highest) {
     return epoch.getAsLong();
   }

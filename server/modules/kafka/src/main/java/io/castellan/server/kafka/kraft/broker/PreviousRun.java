@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.kraft.image.MetadataReplay;
 import io.castellan.server.kafka.log.dir.DirectoryState;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -14,6 +15,10 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.ReplicaManager;
+import io.castellan.server.kafka.raft.SnapshotFile;
+import io.castellan.server.storage.StateFile;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -22,6 +27,8 @@ import java.util.stream.Collectors;
  * state, it shows whether the log directories are the ones that the broker last ran on.
  */
 public final class PreviousRun {
+  private static final String AHEAD = "ahead-of-controllers";
+
   private final KraftSettings settings;
   private final int self;
 
@@ -41,6 +48,9 @@ public final class PreviousRun {
 
   private final Set<Uuid> seenTopics;
 
+  /** The topics of which a peer has left an ISR and has not stopped cleanly. */
+  private final Set<Uuid> withStraggler = new HashSet<>();
+
   /** Takes the copy's image, and how far Castellan has followed the log. */
   public PreviousRun(KraftSettings settings, MetadataImage local, long followedOffset) {
     this.settings = settings;
@@ -52,6 +62,14 @@ public final class PreviousRun {
     this.seenByApache = seenEpoch >= followedOffset;
     this.seenTopics =
         local.cluster().topics().values().stream().map(TopicImage::id).collect(Collectors.toSet());
+    this.wasAhead = readState().has(AHEAD);
+    for (TopicImage topic : local.cluster().topics().values()) {
+      if (topic.partitions().stream()
+          .flatMap(partition -> partition.laggingPeers(self).stream())
+          .anyMatch(peer -> !KraftRunStore.hasStopped(local, peer))) {
+        withStraggler.add(topic.id());
+      }
+    }
   }
 
   /**
@@ -75,9 +93,25 @@ public final class PreviousRun {
     }
   }
 
-  /** Notes that the copy has committed records which the controllers lack. Thread-safe. */
-  public void onAheadOfControllers() {
-    wasAhead = true;
+  /** Returns whether the copy can do without records that the controllers lack. Thread-safe. */
+  public boolean mayDrop(List<byte[]> values) {
+    setAhead(settings.isBroker());
+    return values.stream()
+        .allMatch(value -> MetadataReplay.isRoutine(value, withStraggler::contains));
+  }
+
+  /** The truncation removes the evidence, so a file keeps it until the broker has registered. */
+  synchronized void setAhead(boolean ahead) {
+    if (ahead != wasAhead) {
+      StateFile state = readState();
+      state.set(AHEAD, ahead ? "true" : null);
+      state.save();
+      wasAhead = ahead;
+    }
+  }
+
+  private StateFile readState() {
+    return StateFile.read(settings.metadataDir().resolve(SnapshotFile.DIRECTORY));
   }
 
   /** Adds what only the copy shows to the verdict of the {@code StartGuard}. */

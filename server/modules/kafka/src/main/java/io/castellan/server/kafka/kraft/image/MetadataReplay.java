@@ -16,6 +16,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,8 +106,10 @@ public final class MetadataReplay {
 
   /**
    * Returns whether a record holds nothing of a user's, but only what running nodes work out again.
+   *
+   * @param hasStraggler tests a topic id for a replica that an earlier ISR would wrongly let lead
    */
-  public static boolean isRoutine(byte[] value) {
+  public static boolean isRoutine(byte[] value, Predicate<Uuid> hasStraggler) {
     MetadataRecord record = decode(value);
     return switch (MetadataRecordType.of(record)) {
       case NO_OP,
@@ -117,7 +120,10 @@ public final class MetadataReplay {
           BROKER_REGISTRATION_CHANGE,
           PRODUCER_IDS ->
           true;
-      default -> record instanceof PartitionChangeRecord change && change.replicas() == null;
+      default ->
+          record instanceof PartitionChangeRecord change
+              && change.replicas() == null
+              && (change.isr() == null || !hasStraggler.test(change.topicId()));
     };
   }
 

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>An older directory is current if its logs are those of the last clean stop. Otherwise the
  *       broker starts if none of its replicas there can be elected before it has caught up.
  *   <li>Older metadata will do if it has every log's topic and the same retention, and its ISRs are
- *       from the last run that wrote to the logs. Within that run the most complete log leads.
+ *       from the last run that wrote to the logs. Each broker that has recorded the end of that run
+ *       then doubts its logs, so the most complete one leads. But a straggler, which has left an
+ *       ISR and has not stopped cleanly, would pass for the only intact replica. If there was one,
+ *       the ISRs must be from after the run.
  *   <li>A log that may be on a missing disk never stops the broker. Its replica must not lead.
  * </ul>
  *
@@ -43,7 +46,7 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
    *
    * @param next the highest number that an interrupted start may have given the metadata, or -1
    * @param undone its number before it went on with older metadata, or -1
-   * @param written the number of the last run that may have changed a log
+   * @param written the lowest run number whose ISRs are safe for the logs
    * @param retention a digest of the configs that delete records, or empty if that is unknown
    */
   public record Directory(
@@ -56,6 +59,12 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
       String retention) {
     public Entry own() {
       return run.entry(id);
+    }
+
+    /** Returns {@link #written} for the clean stop of the run that started on this directory. */
+    public long writtenAtStop(long started, String digest, boolean hasStraggler) {
+      long safe = hasStraggler ? started + 1 : started;
+      return !digest.isEmpty() && digest.equals(own().digest()) ? Math.min(written, safe) : safe;
     }
   }
 

@@ -260,7 +260,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void recordStop() throws Exception {
     if (isConnected()) {
-      requireNonNull(guard).recordStop();
+      requireNonNull(guard).recordStop(metadataCache.image());
     }
   }
 

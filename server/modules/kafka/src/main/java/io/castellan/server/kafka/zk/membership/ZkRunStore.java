@@ -77,6 +77,15 @@ record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements R
   }
 
   @Override
+  public CompletableFuture<Boolean> hasStopped(int peer) {
+    return new ZkRunStore(znodes, lane, peer)
+        .lastRun()
+        .thenApply(
+            run ->
+                run.directories().values().stream().anyMatch(entry -> !entry.digest().isEmpty()));
+  }
+
+  @Override
   public long numberAfter(long highest) {
     return highest + 1;
   }

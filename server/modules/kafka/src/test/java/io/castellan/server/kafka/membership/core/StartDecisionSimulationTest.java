@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.membership.core;
 
 import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Uuid;
@@ -24,12 +25,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Gives a broker a random history, and then starts it with its metadata and each directory from the
- * end of any run, or with an empty directory. The model knows every log's length at every time.
+ * end of any run, or with an empty directory. The metadata may also be from within a run, before a
+ * peer fell behind, or from a start that was interrupted. The model knows every log's length at
+ * every time.
  *
- * <p>Safety: a broker that starts hides no log, applies no older retention, and lets no replica
- * lead that is shorter than at the time of the newest part. Liveness: it starts if nothing has
- * changed since the oldest part, given that a digest of that time exists; and if running peers have
- * the rest.
+ * <p>Safety: a broker that starts hides no log, applies no older retention, trusts no ISR with a
+ * straggler, and lets no replica lead that is shorter than at the time of the newest part.
+ * Liveness: it starts if nothing has changed since the oldest part, given that a digest of that
+ * time exists; and if running peers have the rest.
  */
 class StartDecisionSimulationTest {
   private static final List<String> DISKS = List.of("a", "b");
@@ -39,29 +42,43 @@ class StartDecisionSimulationTest {
       int number,
       List<Integer> lengths,
       int retention,
+      Uuid topicId,
       boolean clean,
-      Map<String, Integer> written) {
+      boolean straggler,
+      Map<String, Long> written) {
     Content content(String disk) {
       Map<TopicPartition, Uuid> logs = new TreeMap<>();
       StringBuilder digest = new StringBuilder("logs");
       for (int i = DISKS.indexOf(disk); i < lengths.size(); i += 2) {
         if (lengths.get(i) > 0) {
-          logs.put(partition(i), Uuid.ZERO);
+          logs.put(partition(i), topicId);
           digest.append(" " + i + ":" + lengths.get(i));
         }
       }
       return new Content(digest.toString(), logs);
     }
 
-    BrokerRun run(boolean hasDigests) {
+    /** Only ZooKeeper mode gives a stop a number of its own. */
+    BrokerRun run(boolean kraft, boolean knowsStop) {
+      boolean stopped = clean && knowsStop;
+      long run = 2L * number + (stopped && !kraft ? 1 : 0);
       Map<String, Entry> entries = new HashMap<>();
       DISKS.forEach(
           disk ->
               entries.put(
-                  disk,
-                  new Entry(
-                      number, clean && hasDigests ? content(disk).digest() : "", false, false)));
-      return BrokerRun.of(new BrokerRun(number, entries).fields());
+                  disk, new Entry(run, stopped ? content(disk).digest() : "", false, false)));
+      return BrokerRun.of(new BrokerRun(run, entries).fields());
+    }
+
+    Directory directory(String disk, boolean kraft, long next) {
+      return new Directory(
+          disk,
+          true,
+          run(kraft, true),
+          next,
+          -1,
+          requireNonNull(written.get(disk)),
+          "" + retention);
     }
 
     int length(int partition) {
@@ -76,28 +93,41 @@ class StartDecisionSimulationTest {
   private static List<Time> history(SplittableRandom random) {
     List<Time> times = new ArrayList<>();
     List<Integer> lengths = new ArrayList<>(List.of(1, 1));
-    Map<String, Integer> written = new HashMap<>();
     int retention = 0;
-    boolean wasClean = false;
+    Uuid topicId = new Uuid(1, -1);
     for (int run = 0; run < 5; run++) {
       int log = random.nextInt(lengths.size());
-      switch (random.nextInt(7)) {
+      switch (random.nextInt(9)) {
         case 0 -> lengths.add(0);
         case 1 -> retention++;
-        case 2, 3 -> {
-          lengths.set(log, lengths.get(log) + 1);
-          written.put(DISKS.get(log % 2), run);
-        }
+        case 2, 3, 4 -> lengths.set(log, lengths.get(log) + 1);
+        case 5 -> topicId = new Uuid(1, run);
         default -> {}
       }
-      boolean clean = random.nextInt(5) > 0;
-      if (!clean || !wasClean) {
-        written.putAll(Map.of("a", run, "b", run));
+      Time time =
+          new Time(
+              run,
+              List.copyOf(lengths),
+              retention,
+              topicId,
+              random.nextInt(5) > 0,
+              random.nextInt(3) == 0,
+              new HashMap<>());
+      for (String disk : DISKS) {
+        Directory before = run == 0 ? empty(disk) : times.get(run - 1).directory(disk, false, -1);
+        time.written.put(
+            disk,
+            time.clean
+                ? before.writtenAtStop(2L * run, time.content(disk).digest(), time.straggler)
+                : 2L * run);
       }
-      times.add(new Time(run, List.copyOf(lengths), retention, clean, Map.copyOf(written)));
-      wasClean = clean;
+      times.add(time);
     }
     return times;
+  }
+
+  private static Directory empty(String disk) {
+    return new Directory("new " + disk, false, BrokerRun.NONE, -1, -1, Long.MAX_VALUE, "");
   }
 
   @ParameterizedTest
@@ -119,25 +149,17 @@ class StartDecisionSimulationTest {
     for (String disk : DISKS) {
       Time time = times.get(random.nextInt(times.size()));
       if (random.nextInt(8) == 0) {
-        directories.add(
-            new Directory("new " + disk, false, BrokerRun.NONE, -1, -1, Long.MAX_VALUE, ""));
+        directories.add(empty(disk));
       } else {
         disks.put(disk, time);
         contents.put(disk, time.content(disk));
-        directories.add(
-            new Directory(
-                disk,
-                true,
-                time.run(true),
-                -1,
-                -1,
-                requireNonNull(time.written.get(disk)),
-                "" + time.retention));
+        directories.add(time.directory(disk, kraft, -1));
       }
     }
     Map<TopicPartition, Replica> replicas = new HashMap<>();
     AssignedReplica state =
-        new AssignedReplica(Uuid.ZERO, replicaCount, false, true, replicaCount == 1, hasPeer);
+        new AssignedReplica(
+            metadata.topicId, replicaCount, false, true, replicaCount == 1, hasPeer);
     for (int i = 0; i < metadata.lengths.size(); i++) {
       String disk = DISKS.get(i % 2);
       boolean exists = disks.containsKey(disk) && i < disks.get(disk).lengths.size();
@@ -146,9 +168,10 @@ class StartDecisionSimulationTest {
           new Replica(state, kraft ? disk : StartDecision.ANYWHERE, exists ? disk : null));
     }
 
+    boolean withinRun = kraft || random.nextBoolean();
+    BrokerRun stored = metadata.run(kraft, !withinRun);
     Verdict verdict =
-        new StartDecision(metadata.run(!kraft), directories)
-            .decide(replicas, contents, "" + metadata.retention);
+        new StartDecision(stored, directories).decide(replicas, contents, "" + metadata.retention);
     boolean starts = verdict.forgotten().isEmpty() && verdict.behind().isEmpty();
     String context = "seed " + seed + ": " + verdict;
     var numbers =
@@ -156,6 +179,16 @@ class StartDecisionSimulationTest {
             .mapToInt(Time::number)
             .summaryStatistics();
     Time newest = times.get(numbers.getMax());
+    Time previous = metadata.number == 0 ? null : times.get(metadata.number - 1);
+    boolean listsStraggler = withinRun && metadata.straggler;
+    if (previous != null) {
+      List<Directory> interrupted =
+          DISKS.stream()
+              .map(disk -> previous.directory(disk, kraft, 2L * metadata.number))
+              .toList();
+      assertFalse(
+          new StartDecision(metadata.run(kraft, false), interrupted).isOutOfStep(), context);
+    }
     for (int i = 0; starts && i < newest.lengths.size(); i++) {
       Time disk = disks.get(DISKS.get(i % 2));
       Replica replica = replicas.get(partition(i));
@@ -170,6 +203,13 @@ class StartDecisionSimulationTest {
       if (disk != null && length > 0) {
         assertTrue(replica != null && disk.retention <= metadata.retention, context);
         assertTrue(replicaCount == 1 || length <= metadata.length(i), context);
+        assertTrue(disk.number < metadata.number || disk.topicId.equals(metadata.topicId), context);
+        // With equal numbers, only KRaft's copy of the metadata log can tell.
+        if (replicaCount > 1
+            && listsStraggler
+            && disk.run(kraft, true).number() > stored.number()) {
+          assertTrue(previous != null && length == previous.length(i), context);
+        }
       }
     }
     boolean isUnchanged =
@@ -178,12 +218,13 @@ class StartDecisionSimulationTest {
                 time ->
                     time.clean
                         && time.lengths.equals(newest.lengths)
+                        && time.topicId.equals(newest.topicId)
                         && time.retention == newest.retention);
-    boolean hasDigest = !kraft || disks.containsValue(newest);
+    boolean hasDigest = !withinRun || disks.containsValue(newest);
     if (numbers.getMin() == numbers.getMax()
         || (isUnchanged && hasDigest)
         || (hasPeer && metadata.equals(newest))) {
-      assertTrue(starts, context);
+      assertTrue(starts || (listsStraggler && replicaCount > 1), context);
     }
     return starts;
   }
