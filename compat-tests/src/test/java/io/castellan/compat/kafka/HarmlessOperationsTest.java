@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -43,17 +44,21 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The control for the harmless operations of {@code AccidentTableTest}: where the original starts
- * unattended and loses nothing, so does Castellan. The other operations are reported as skipped.
+ * unattended and loses nothing, so does Castellan. The original may fail only where its metadata
+ * ends up older than its broker, and that is reported as skipped.
  */
 @FullMatrix
 @ZooKeeperOnly
 class HarmlessOperationsTest {
+  private static final Set<HarmlessOperation> OLDER_METADATA =
+      Set.of(HarmlessOperation.FIRST_FROM_BEFORE_STOP, HarmlessOperation.FIRST_FROM_EARLIER_RUN);
+
   @TempDir Path root;
 
   @ParameterizedTest
   @EnumSource
   void zooKeeperMode(HarmlessOperation operation) throws Exception {
-    compare(operation, OnZooKeeper::new);
+    compare(operation, OnZooKeeper::new, OLDER_METADATA);
   }
 
   @ParameterizedTest
@@ -62,20 +67,26 @@ class HarmlessOperationsTest {
     assumeFalse(
         operation == HarmlessOperation.LAST_FROM_EARLIER_RUN,
         "Castellan refuses: nothing shows that the later run wrote no record");
-    compare(operation, OnKraft::new);
+    compare(operation, OnKraft::new, OLDER_METADATA);
   }
 
   @ParameterizedTest
   @EnumSource
   void amqp(HarmlessOperation operation) throws Exception {
-    compare(operation, Rabbit::new);
+    compare(operation, Rabbit::new, Set.of());
   }
 
-  private static void compare(HarmlessOperation operation, Function<Boolean, Servers> servers)
+  private static void compare(
+      HarmlessOperation operation,
+      Function<Boolean, Servers> servers,
+      Set<HarmlessOperation> mayFail)
       throws Exception {
     try (Servers original = servers.apply(true)) {
       operation.run(original);
     } catch (Exception | AssertionError e) {
+      if (!mayFail.contains(operation)) {
+        throw e;
+      }
       abort("The original does not survive this: " + e);
     }
     try (Servers castellan = servers.apply(false)) {
