@@ -233,8 +233,11 @@ final class RaftLeader {
       return RaftNode.NEVER;
     }
     if (announceMs <= node.nowMs) {
-      announceMs = node.nowMs + node.config.announceMs();
-      for (Voter voter : replicas.silentVoters(node.config.fetchTimeoutMs() / 2)) {
+      int intervalMs = node.config.announceMs();
+      List<Voter> silent = replicas.silentVoters(intervalMs);
+      // The first call must not be a whole interval late, or it would miss a FoundingGuard.
+      announceMs = node.nowMs + (silent.isEmpty() ? intervalMs / 4 + 1 : intervalMs);
+      for (Voter voter : silent) {
         node.send(
             voter,
             new RaftRequest.BeginEpoch(node.leader(), node.leaderEndpoints(), voter.key()),
