@@ -357,9 +357,8 @@ public final class Node implements AutoCloseable {
     }
     try {
       LOG.error("Castellan is halting because lane {} failed: {}", lane.name(), cause.toString());
-      ProcessLog.close();
     } finally {
-      Runtime.getRuntime().halt(EXIT_FAILED);
+      ProcessLog.halt(EXIT_FAILED);
     }
   }
 
@@ -370,11 +369,7 @@ public final class Node implements AutoCloseable {
       return;
     }
     LOG.error(Fault.ALL_DISKS_OFFLINE.text());
-    try {
-      ProcessLog.close();
-    } finally {
-      Runtime.getRuntime().halt(EXIT_FAILED);
-    }
+    ProcessLog.halt(EXIT_FAILED);
   }
 
   private void stopAfterFailure(String reason, @Nullable Throwable cause) {

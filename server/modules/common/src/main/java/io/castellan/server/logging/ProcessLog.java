@@ -11,7 +11,8 @@ import java.util.concurrent.TimeUnit;
 
 /** The outputs that this process has from its logging file, from the start to the exit. */
 public final class ProcessLog {
-  private static final int CLOSE_TIMEOUT_SECONDS = 2;
+  private static final int CLOSE_TIMEOUT_MS = 2_000;
+  private static final int HALT_TIMEOUT_MS = 200;
 
   private ProcessLog() {}
 
@@ -49,15 +50,28 @@ public final class ProcessLog {
 
   /** Writes the queued lines before the process ends, but gives up on a stalled output. */
   public static void close() {
+    drain(CLOSE_TIMEOUT_MS);
+    LogNotices.close();
+  }
+
+  /** Halts the JVM. The queued lines get only a moment, because other threads go on meanwhile. */
+  public static void halt(int exitCode) {
+    try {
+      drain(HALT_TIMEOUT_MS);
+    } finally {
+      Runtime.getRuntime().halt(exitCode);
+    }
+  }
+
+  private static void drain(int timeoutMs) {
     LogBridge bridge = Logging.bridge();
     if (bridge != null && bridge.isStarted()) {
       bridge.stop();
       CompletableFuture.runAsync(
               bridge.outputs().closer(), Logging.context().getScheduledExecutorService())
-          .orTimeout(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+          .orTimeout(timeoutMs, TimeUnit.MILLISECONDS)
           .exceptionally(stalled -> null)
           .join();
     }
-    LogNotices.close();
   }
 }
