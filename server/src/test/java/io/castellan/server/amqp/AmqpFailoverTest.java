@@ -13,7 +13,10 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.catalog.InternalTopic;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,8 +36,60 @@ class AmqpFailoverTest {
 
   @Test
   void queuesMoveWithoutLossOrDuplicates() throws Exception {
-    try (AmqpTestCluster cluster = new AmqpTestCluster(directory, 1, Map.of());
-        Connection connection = cluster.connect(0)) {
+    try (AmqpTestCluster cluster = new AmqpTestCluster(directory, 1, Map.of())) {
+      assertUnnoticed(
+          cluster,
+          () -> {
+            cluster.start(1);
+            cluster.start(2);
+            awaitSpread(cluster);
+            assertTransientQueuesWorkAcrossNodes(cluster);
+          },
+          () -> cluster.stop(1),
+          () -> {
+            cluster.start(1);
+            awaitSpread(cluster);
+          },
+          () -> cluster.stopApp(2),
+          () -> {
+            cluster.start(2);
+            awaitSpread(cluster);
+            cluster.crash(1);
+          });
+      Await.strictly(
+          "node 1 to be missed", () -> !cluster.server(0).broker().members().isRunning(1));
+      cluster.server(0).broker().membership().forget("node1@localhost", true).get();
+      assertEquals(2, cluster.server(2).broker().members().all().size());
+    }
+  }
+
+  /** No leader drops a follower for its lag, so only a handover lets a round complete. */
+  @Test
+  @RealTimers
+  void queuesLeaveAFullOrStalledDisk() throws Exception {
+    Map<String, String> keys =
+        Map.of("replica.lag.time.max.ms", "600000", "castellan.log.dir.stall.timeout.ms", "3000");
+    try (AmqpTestCluster cluster = new AmqpTestCluster(directory, 2, Map.of(), keys)) {
+      FaultyDisk disk = cluster.startOnFaultyDisk(2);
+      var writes = SimulatedFileOperation.of(SimulatedFileOperation.Kind.WRITE);
+      AutoCloseable repair =
+          () -> {
+            disk.heal();
+            awaitSpread(cluster);
+          };
+      awaitSpread(cluster);
+      assertUnnoticed(
+          cluster,
+          () -> disk.failWhen(writes, FaultyDisk.NO_SPACE),
+          repair,
+          () -> disk.hangWhen(writes),
+          repair);
+    }
+  }
+
+  private static void assertUnnoticed(AmqpTestCluster cluster, AutoCloseable... changes)
+      throws Exception {
+    try (Connection connection = cluster.connect(0)) {
       Channel channel = connection.createChannel();
       channel.confirmSelect();
       channel.basicQos(20);
@@ -45,25 +100,6 @@ class AmqpFailoverTest {
         channel.queueBind("q" + i, "amq.fanout", "");
         queues.put("q" + i, consume(channel, "q" + i, false));
       }
-      List<AutoCloseable> changes =
-          List.of(
-              () -> {
-                cluster.start(1);
-                cluster.start(2);
-                awaitSpread(cluster);
-                assertTransientQueuesWorkAcrossNodes(cluster, connection.createChannel());
-              },
-              () -> cluster.stop(1),
-              () -> {
-                cluster.start(1);
-                awaitSpread(cluster);
-              },
-              () -> cluster.stopApp(2),
-              () -> {
-                cluster.start(2);
-                awaitSpread(cluster);
-                cluster.crash(1);
-              });
       int next = 0;
       for (AutoCloseable change : changes) {
         // The consumers hold messages during the change, and half of the round is published after
@@ -88,10 +124,6 @@ class AmqpFailoverTest {
       for (String queue : queues.keySet()) {
         assertEquals(0, channel.messageCount(queue));
       }
-      Await.strictly(
-          "node 1 to be missed", () -> !cluster.server(0).broker().members().isRunning(1));
-      cluster.server(0).broker().membership().forget("node1@localhost", true).get();
-      assertEquals(2, cluster.server(2).broker().members().all().size());
     }
   }
 
@@ -110,9 +142,11 @@ class AmqpFailoverTest {
     }
   }
 
-  private static void assertTransientQueuesWorkAcrossNodes(
-      AmqpTestCluster cluster, Channel requester) throws Exception {
-    try (Connection other = cluster.connect(2)) {
+  private static void assertTransientQueuesWorkAcrossNodes(AmqpTestCluster cluster)
+      throws Exception {
+    try (Connection first = cluster.connect(0);
+        Connection other = cluster.connect(2)) {
+      Channel requester = first.createChannel();
       Channel responder = other.createChannel();
       String requests = responder.queueDeclare().getQueue();
       BlockingQueue<Delivery> received = consume(responder, requests, true);

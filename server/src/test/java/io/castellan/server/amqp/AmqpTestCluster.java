@@ -13,8 +13,10 @@ import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -33,6 +35,7 @@ public final class AmqpTestCluster implements AutoCloseable {
   private final ZooKeeperServer zooKeeper;
   private final Map<Integer, KafkaBroker> brokers = new ConcurrentHashMap<>();
   private final Map<Integer, AmqpServer> servers = new ConcurrentHashMap<>();
+  private final Map<Integer, FaultyDisk> disks = new ConcurrentHashMap<>();
   private final AtomicReference<Throwable> laneFailure = new AtomicReference<>();
 
   /** Starts nodes 0 and up, with further keys of rabbitmq.conf. */
@@ -73,6 +76,14 @@ public final class AmqpTestCluster implements AutoCloseable {
     start(node, membership -> {});
   }
 
+  /** Starts a node whose logs are on the returned disk. */
+  FaultyDisk startOnFaultyDisk(int node) throws Exception {
+    FaultyDisk disk = FaultyDisk.over(Files.createDirectories(logDir(node)));
+    disks.put(node, disk);
+    start(node);
+    return disk;
+  }
+
   void start(int node, Consumer<ClusterMembership> onJoining) throws Exception {
     if (!brokers.containsKey(node)) {
       Map<String, String> properties =
@@ -91,10 +102,12 @@ public final class AmqpTestCluster implements AutoCloseable {
               "1");
       properties = new HashMap<>(properties);
       properties.putAll(brokerKeys);
+      BrokerConfig config = BrokerConfig.of(properties);
+      FaultyDisk disk = disks.get(node);
       brokers.put(
           node,
           KafkaBroker.start(
-              BrokerConfig.of(properties),
+              disk == null ? config : disk.redirect(config),
               ZkBrokerLifecycle.connector(
                   loops -> ZkClientConnectionConfig.tcp(loops, List.of(zooKeeper.address()))),
               Clock.SYSTEM,
@@ -159,6 +172,7 @@ public final class AmqpTestCluster implements AutoCloseable {
 
   @Override
   public void close() {
+    disks.values().forEach(FaultyDisk::heal);
     List.copyOf(servers.keySet()).forEach(this::stopApp);
     brokers.values().forEach(KafkaBroker::markKilled);
     brokers.values().forEach(KafkaBroker::close);
