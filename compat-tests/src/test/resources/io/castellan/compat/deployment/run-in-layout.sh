@@ -12,6 +12,7 @@ mkdir "$root" "$scratch/upper" "$scratch/work"
 mount -t overlay overlay -o "lowerdir=/,upperdir=$scratch/upper,workdir=$scratch/work" "$root"
 mount -t proc proc "$root/proc"
 mount --rbind /dev "$root/dev"
+mount -t tmpfs tmpfs "$root/dev/shm"
 chmod a+rx "$root$HOME" # The installation's class path may lead there.
 
 mkdir -p "$root/opt/castellan/"{conf,docker}
