@@ -466,6 +466,8 @@ class LogConfigTest {
             true,
             UTF_8);
     assertEquals(List.of(), use(name, NON_BLOCKING.getOrDefault(name, "")));
+    var fallback = ProcessLog.queuedConsole(context);
+    root.addAppender(fallback);
     PrintStream stdout = System.out;
     PrintStream stderr = System.err;
     System.setOut(collector);
@@ -483,6 +485,7 @@ class LogConfigTest {
           });
     } finally {
       released.complete(true);
+      fallback.stop();
       System.setOut(stdout);
       System.setErr(stderr);
     }
