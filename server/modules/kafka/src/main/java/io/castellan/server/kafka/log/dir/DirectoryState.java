@@ -212,6 +212,10 @@ public final class DirectoryState {
     return inDoubt.contains(partition.toString());
   }
 
+  int countTailsInDoubt() {
+    return inDoubt.size();
+  }
+
   public void setTailInDoubt(TopicPartition partition, boolean doubted) {
     if (doubted) {
       inDoubt.add(partition.toString());

@@ -77,6 +77,12 @@ public final class LogDirectoryReport {
               : "is still running or did not stop cleanly.";
       facts.add("Its last run has the number " + state.run().number() + ", and " + end);
     }
+    if (state.countTailsInDoubt() > 0) {
+      facts.add(
+          "Logs that may have lost their end, and are yet to be compared with another replica: "
+              + state.countTailsInDoubt()
+              + ".");
+    }
     return facts;
   }
 }

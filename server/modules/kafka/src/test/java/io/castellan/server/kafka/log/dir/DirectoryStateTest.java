@@ -98,6 +98,7 @@ class DirectoryStateTest {
     new DirectoryState(root).sync();
     assertEquals("id", new DirectoryState(root).id());
     assertTrue(new DirectoryState(root).isTailInDoubt(A));
+    assertTrue(LogDirectoryReport.of(root).facts().toString().contains("another replica: 1000."));
   }
 
   @Test
