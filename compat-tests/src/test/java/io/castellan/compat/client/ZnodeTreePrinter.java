@@ -45,7 +45,7 @@ public final class ZnodeTreePrinter {
                 found,
                 stat.getEphemeralOwner() == 0 ? "persistent" : "ephemeral",
                 acl,
-                data == null ? "" : new String(data, StandardCharsets.UTF_8)));
+                data == null ? "" : new String(data, StandardCharsets.UTF_8).replace("\n", "\\n")));
         print(found);
       }
     }
