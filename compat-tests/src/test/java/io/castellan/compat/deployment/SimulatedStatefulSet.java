@@ -1,5 +1,6 @@
 package io.castellan.compat.deployment;
 
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -12,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.jar.JarFile;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates Kubernetes (the kubelet, DNS and kube-proxy) for the Helm chart's StatefulSet. It runs
@@ -26,8 +26,11 @@ final class SimulatedStatefulSet {
   private final SimulatedContainerNetwork network;
   private final Path directory;
   private final Map<Integer, LinuxNamespaceContainer> pods = new HashMap<>();
+
+  /** A release's files, by the paths in the image that they replace. */
+  private final Map<String, Path> releasedFiles = new HashMap<>();
+
   private RenderedHelmChart chart;
-  private @Nullable Path serverJar;
 
   /**
    * Creates a simulated StatefulSet. Each pre-existing Kubernetes Secret that the Helm chart refers
@@ -63,8 +66,8 @@ final class SimulatedStatefulSet {
   }
 
   /**
-   * Makes the pods that start from now on run a released server, with the scripts and libraries of
-   * the current image.
+   * Makes the pods that start from now on run a released server, with the scripts that read its
+   * status. The other scripts and the libraries are those of the current image.
    */
   void useServer(ReleasedCastellanBuild release) throws IOException {
     Path manifest = directory.resolve("MANIFEST.MF");
@@ -76,11 +79,20 @@ final class SimulatedStatefulSet {
     ExternalCommand.of(Path.of(System.getProperty("java.home"), "bin", "jar").toString())
         .with("cfm0", jar.toString(), manifest.toString(), "-C", release.classes().toString(), ".")
         .output();
-    serverJar = jar;
+    releasedFiles.put(SERVER_JAR, jar);
+    for (String name : List.of("castellan-entrypoint", "castellan-health")) {
+      String text =
+          ExternalCommand.of("git", "-C", CastellanProcessLauncher.home().toString(), "show")
+              .with(release.commit() + ":config/docker/bin/" + name)
+              .output();
+      Path script = Files.writeString(directory.resolve(name), text);
+      ExternalCommand.of("chmod", "755", script.toString()).output();
+      releasedFiles.put("/opt/castellan/docker/" + name, script);
+    }
   }
 
   void useCurrentServer() {
-    serverJar = null;
+    releasedFiles.clear();
   }
 
   /**
@@ -93,9 +105,7 @@ final class SimulatedStatefulSet {
         new DockerRunOptions(MountedCastellanDockerImage.get(), directory, name);
     spec.names.add(name + "." + POD_DOMAIN);
     spec.environment.putAll(chart.environment(name, SimulatedContainerNetwork.HOST_ADDRESS));
-    if (serverJar != null) {
-      spec.mount(serverJar, SERVER_JAR, true);
-    }
+    releasedFiles.forEach((path, file) -> spec.mount(file, path, true));
     LinuxNamespaceContainer pod = run(chart.podSpec(), spec);
     pods.put(ordinal, pod);
     publishNodePorts(name);
