@@ -140,12 +140,6 @@ class KafkaClusterChaosTest {
         for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
           cluster.start((broker + id) % FaultInjectionKafkaCluster.BROKERS);
         }
-        // An empty replica refuses its role until the controller has taken it out of the ISR.
-        String refusal =
-            "failed to become leader or follower .* broker=" + broker + " .*KAFKA_STORAGE_ERROR";
-        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
-          cluster.cluster().broker(id).expectLogError(refusal);
-        }
         awaitInSync(cluster.cluster());
       }
       case STOP -> {
