@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -494,9 +495,11 @@ class LostLogsTest {
     }
   }
 
+  /** Segments go last, so that no running log ends before its copied commit offset. */
   private static void copy(Path from, Path to) throws IOException {
+    Comparator<Path> segmentsLast = Comparator.comparing(file -> file.toString().endsWith(".log"));
     try (Stream<Path> files = Files.walk(from)) {
-      for (Path file : files.toList()) {
+      for (Path file : files.sorted(segmentsLast).toList()) {
         Files.copy(file, to.resolve(from.relativize(file)));
       }
     }

@@ -6,6 +6,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -141,6 +142,8 @@ public enum HarmlessOperation {
     String[] children = volume.resolve(name).toFile().list();
     if (children != null) {
       Files.createDirectories(target);
+      // Segments go last: in a snapshot, no log ends before the commit offset that is beside it.
+      Arrays.sort(children, Collections.reverseOrder());
       for (String child : children) {
         copy(volume, name.resolve(child), skipped);
       }
