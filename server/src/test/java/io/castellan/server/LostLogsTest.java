@@ -14,6 +14,7 @@ import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.dir.DirectoryState;
 import io.castellan.server.storage.StateFile;
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -386,7 +387,7 @@ class LostLogsTest {
             .toList();
     configs.forEach(config -> config.put("controlled.shutdown.max.retries", "1"));
     cluster.start(1, 2, 3);
-    awaitIsr(cluster, 2, 0);
+    cluster.everyBroker().awaitBrokers(2);
     create(cluster, 2, 3);
     produce(cluster, "a");
     return configs;
@@ -394,6 +395,7 @@ class LostLogsTest {
 
   @ParameterizedTest
   @CsvSource({"raft,true", "raft,false", "zookeeper,true", "zookeeper,false"})
+  @RealTimers
   void anOlderIsrIsRefusedOnlyIfAMemberCannotKnowThatItFellBehind(String quorum, boolean killed)
       throws Exception {
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
@@ -402,6 +404,7 @@ class LostLogsTest {
         // KRaft records the clean stop only of a broker that leads something.
         admin.createTopics(List.of(new NewTopic("led", Map.of(0, List.of(3, 2))))).all().get();
       }
+      cluster.everyBroker().awaitInSync("led");
       copy(cluster.logDir(1), directory.resolve("backup"));
       if (killed) {
         cluster.kill(3);
@@ -409,6 +412,9 @@ class LostLogsTest {
         cluster.stop(3);
       }
       produce(cluster, "b");
+      cluster
+          .everyBroker()
+          .awaitPartitions("orders", "ISR [2]", all -> all.get(0).isrNodes().equals(List.of(2)));
       cluster.stop(2);
       cluster.stop(1);
 

@@ -116,7 +116,7 @@ class HandoverTest {
 
     assertEquals(1, write("followed"));
     assertEquals(1, write("led"));
-    assertEquals(Set.of(2, 3), broker(2).logCluster().liveBrokers());
+    Await.eventually(() -> assertEquals(Set.of(2, 3), broker(2).logCluster().liveBrokers()));
     assertReturns();
   }
 
@@ -150,6 +150,7 @@ class HandoverTest {
   }
 
   private void assertReturns() throws Exception {
+    Await.strictly("broker 1 outside the ISR", () -> !led().isr().contains(1));
     disk(1).heal();
     Await.strictly("broker 1 in the ISR", () -> led().isr().contains(1));
     assertEquals(List.of(), broker(1).faults());
