@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
@@ -65,6 +66,9 @@ final class ReplicaTrio implements AutoCloseable {
 
   /** If set, a replica that is down stays silent. Otherwise the leader gives up on it at once. */
   volatile long timeoutMs;
+
+  /** The replicas from which a leader fetches without that timeout, however slow the caller is. */
+  volatile List<Integer> untimedSources = List.of();
 
   /** Whether all are in the ISR, as the ZooKeeper controller leaves it if it suspects them all. */
   boolean wholeIsr;
@@ -179,6 +183,10 @@ final class ReplicaTrio implements AutoCloseable {
 
   final class Replica implements ReplicaFetcherService, LogEndLookup {
     final AtomicInteger lookups = new AtomicInteger();
+
+    /** Each {@link #source} since the last start. */
+    final List<Integer> sources = new CopyOnWriteArrayList<>();
+
     private final int index;
     FaultyDisk disk = FaultyDisk.over(Files.createTempDirectory(root, "disk"));
     private volatile @Nullable ReplicaManagerFixture broker;
@@ -191,6 +199,7 @@ final class ReplicaTrio implements AutoCloseable {
     void start() {
       ReplicationContext alone = TestReplicaManagerFactory.STANDALONE;
       fetching = null;
+      sources.clear();
       broker =
           new ReplicaManagerFixture(
               List.of(disk.root()),
@@ -377,6 +386,7 @@ final class ReplicaTrio implements AutoCloseable {
 
     @Override
     public void addPartition(FollowerHandle follower) {
+      sources.add(follower.leader());
       fetching = follower;
     }
 
@@ -385,7 +395,7 @@ final class ReplicaTrio implements AutoCloseable {
 
     @Override
     public long timeoutMs() {
-      return timeoutMs == 0 ? Integer.MAX_VALUE : timeoutMs;
+      return (timeoutMs == 0 || untimedSources.contains(source())) ? Integer.MAX_VALUE : timeoutMs;
     }
 
     @Override

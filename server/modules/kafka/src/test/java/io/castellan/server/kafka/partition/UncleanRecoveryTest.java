@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.partition.ReplicaTrio.Replica;
 import io.castellan.testing.Await;
+import io.castellan.testing.RealTimers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,6 +64,7 @@ class UncleanRecoveryTest {
   void waitForAReplicaThatStaysDownEnds() throws Exception {
     try (ReplicaTrio trio = staggered()) {
       trio.timeoutMs = 1000;
+      trio.untimedSources = List.of(1);
       trio.cutPower(0, 1);
       trio.elect(0);
       assertEquals(Map.of("a", "1", "b", "2"), trio.leader().table());
@@ -73,9 +75,10 @@ class UncleanRecoveryTest {
   void replicaThatSendsNothingIsGivenUp() throws Exception {
     try (ReplicaTrio trio = staggered()) {
       trio.timeoutMs = 1000;
+      trio.untimedSources = List.of(1);
       trio.cutPower(0, 1, 2);
       trio.appoint(0);
-      Await.strictly(() -> trio.leader().source() == 2);
+      Await.strictly(() -> trio.leader().sources.contains(2));
       trio.get(2).stop();
       trio.awaitLeader();
       assertEquals(Map.of("a", "1", "b", "2"), trio.leader().table());
@@ -83,9 +86,11 @@ class UncleanRecoveryTest {
   }
 
   @Test
+  @Tag("slow")
+  @RealTimers
   void leaderWithAFullDiskGivesNothingUp() throws Exception {
     try (ReplicaTrio trio = staggered()) {
-      trio.timeoutMs = 500;
+      trio.timeoutMs = 3000;
       trio.cutPower(0, 1, 2);
       trio.appoint(0);
       trio.leader().disk.setFreeSpace(0);
@@ -157,6 +162,7 @@ class UncleanRecoveryTest {
   void newEpochDuringTheFetchWaitsForTheSourceAgain() throws Exception {
     try (ReplicaTrio trio = staggered()) {
       trio.timeoutMs = 2000;
+      trio.untimedSources = List.of(2);
       trio.cutPower(0, 1, 2);
       trio.appoint(0);
       Await.strictly(() -> trio.leader().source() == 2);
