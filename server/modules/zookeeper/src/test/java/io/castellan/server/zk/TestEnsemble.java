@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.apache.zookeeper.CreateMode;
@@ -338,13 +339,17 @@ public final class TestEnsemble implements AutoCloseable {
    * Waits until there is a leader and every running server is serving, and returns the leader's id.
    */
   public long awaitLeader() throws InterruptedException {
+    AtomicLong found = new AtomicLong();
     Await.strictly(
         "a leader among servers " + servers.keySet(),
-        () ->
-            leader() != 0
-                && servers.keySet().stream()
-                    .allMatch(id -> List.of("leader", "follower", "observer").contains(mode(id))));
-    return leader();
+        () -> {
+          boolean allServe =
+              servers.keySet().stream()
+                  .allMatch(id -> List.of("leader", "follower", "observer").contains(mode(id)));
+          found.set(allServe ? leader() : 0);
+          return found.get() != 0;
+        });
+    return found.get();
   }
 
   StopVerdict canStop(long id) {
