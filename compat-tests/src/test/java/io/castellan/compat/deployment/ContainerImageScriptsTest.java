@@ -70,6 +70,13 @@ class ContainerImageScriptsTest {
         entryPointWithMemoryLimit(limit, variable).output().strip());
   }
 
+  @ParameterizedTest
+  @CsvSource({"inspect", "accept-loss"})
+  void recoveryCommandsNeedNoPrefix(String command) throws IOException {
+    String output = entryPointWithMemoryLimit("max", "UNUSED=").with(command, "/data").output();
+    assertTrue(output.endsWith(" " + command + " /data\n"), output);
+  }
+
   @Test
   void lastRunsStatusDoesNotFailLivenessWhileUsersCommandsRun() throws IOException {
     Files.writeString(Path.of(readyFile + ".status"), "1\n".repeat(7));
