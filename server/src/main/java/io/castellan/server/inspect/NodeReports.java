@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Finds a node's directories, and asks the server that owns each for its report. */
 final class NodeReports {
@@ -39,7 +40,7 @@ final class NodeReports {
     for (int i = 0; i < directories.size(); i++) {
       Path path = directories.get(i);
       Path amqp = path.resolve("castellan");
-      if (Files.exists(amqp.resolve("node.properties"))) {
+      if (isAmqp(path)) {
         reports.addAll(zooKeeper(amqp.resolve("metadata"), amqp.resolve("metadata")));
         reports.addAll(kafka(amqp.resolve("logs")));
       } else if (isZooKeeper(path)
@@ -50,10 +51,30 @@ final class NodeReports {
         boolean hasLogDir = i + 1 < directories.size() && !isKafka(directories.get(i + 1));
         reports.addAll(hasLogDir ? zooKeeper(path, directories.get(++i)) : zooKeeperAlone(path));
       } else {
+        refuseParent(path);
         reports.addAll(kafka(path));
       }
     }
     return reports;
+  }
+
+  /** The parent of a node's directory would pass for an empty disk with nothing to report. */
+  private static void refuseParent(Path directory) {
+    List<Path> below =
+        Stream.ofNullable(isKafka(directory) ? null : directory.toFile().list())
+            .flatMap(Stream::of)
+            .sorted()
+            .map(directory::resolve)
+            .filter(child -> isKafka(child) || isZooKeeper(child) || isAmqp(child))
+            .toList();
+    if (!below.isEmpty()) {
+      throw new ConfigException(
+          directory + " is not a data directory. These below it are: " + below);
+    }
+  }
+
+  private static boolean isAmqp(Path directory) {
+    return Files.exists(directory.resolve("castellan/node.properties"));
   }
 
   private static boolean isZooKeeper(Path directory) {

@@ -59,6 +59,19 @@ class InspectZooKeeperTest {
     assertTrue(output.contains(empty + ": ZooKeeper's data directory"), output.toString());
   }
 
+  @Test
+  void wrongDataDirLeavesTheLogInPlace() throws Exception {
+    assertEquals(
+        1, run("accept-loss", Files.createDirectory(root.resolve("empty")), log, "--execute"));
+    assertEquals(0, run("inspect", data, log));
+  }
+
+  @Test
+  void parentIsRefusedWithTheDirectoriesBelowIt() {
+    String error = assertThrows(ConfigException.class, () -> run("inspect", root)).toString();
+    assertTrue(error.contains(List.of(log, data).toString()), error);
+  }
+
   private int run(Object... arguments) {
     return InspectCommand.run(
         Stream.of(arguments).map(Object::toString).toList(), Map.of(), Map.of(), output::add);

@@ -5,6 +5,7 @@ import io.castellan.server.storage.DirectoryReport;
 import io.castellan.server.storage.DirectoryReport.Loss;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StateFile;
+import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.zab.Zxid;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +79,14 @@ public final class ZkDirectoryReport {
         "All znodes, unless other servers have a leader. Each version-2 is kept as version-2"
             + suffix
             + ".",
-        () -> layout.roots().forEach(root -> moveAway(root, suffix)));
+        () -> {
+          if (Files.notExists(layout.snapshotDirectory())) {
+            throw StorageException.invalidState(
+                layout.roots().get(0),
+                "no server has tried to start on this dataDir, so the log may belong to another. Check the path, or start the server first");
+          }
+          layout.roots().forEach(root -> moveAway(root, suffix));
+        });
   }
 
   private static void moveAway(Path root, String suffix) {
