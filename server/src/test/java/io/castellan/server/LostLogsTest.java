@@ -12,6 +12,7 @@ import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.inspect.InspectCommand;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.dir.DirectoryState;
+import io.castellan.server.storage.DirectoryReport;
 import io.castellan.server.storage.StateFile;
 import io.castellan.testing.Await;
 import io.castellan.testing.RealTimers;
@@ -118,6 +119,23 @@ class LostLogsTest {
       String refusal = lines.containing("ERROR", "orders-0", "fault=ONLY_LOG_LOST").get(0);
       assertFalse(Files.exists(cluster.logDir(1).resolve("orders-0")));
       acceptLoss(refusal);
+      produce(cluster, "b");
+      assertEquals(List.of("b"), values(cluster, 1));
+    }
+  }
+
+  @Test
+  void aLossThatTwoDirectoriesListIsAcceptedInEither() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
+      Map<String, String> config = cluster.define(1, COMBINED, config("raft"));
+      config.put("metadata.log.dir", directory.resolve("metadata").toString());
+      cluster.start(1);
+      create(cluster, 1);
+      produce(cluster, "a");
+      cluster.stop(1);
+      config.put("log.dirs", directory.resolve("a") + "," + directory.resolve("b"));
+      cluster.start(1);
+      acceptLoss(DirectoryReport.acceptCommand(List.of(directory.resolve("b"))));
       produce(cluster, "b");
       assertEquals(List.of("b"), values(cluster, 1));
     }

@@ -312,12 +312,17 @@ public final class LogDirectories implements AutoCloseable {
     }
   }
 
+  /** Several directories may list a lost log, and an acceptance in any of them counts. */
+  boolean isGivenUp(TopicPartition partition) {
+    return online().stream().anyMatch(any -> any.state().isGivenUp(partition));
+  }
+
   private void recordLost(
       LogDirectory directory, Collection<TopicPartition> assigned, long detail) {
     Map<TopicPartition, Long> absent = new TreeMap<>();
     assigned.stream()
         .filter(partition -> !locations.containsKey(partition))
-        .filter(partition -> online().stream().noneMatch(any -> any.state().isGivenUp(partition)))
+        .filter(partition -> !isGivenUp(partition))
         .forEach(partition -> absent.put(partition, detail));
     if (!absent.isEmpty()) {
       log.warn(

@@ -104,6 +104,9 @@ final class LostLogGuard {
                   if (directories.isOffline(directory) || !directory.isInPlace()) {
                     return;
                   }
+                  directory.state().lostLogs().stream()
+                      .filter(directories::isGivenUp)
+                      .forEach(directory.state()::giveUp);
                   directory.state().sync();
                   if (directory.state().takeGivenUp()) {
                     log.warn(
