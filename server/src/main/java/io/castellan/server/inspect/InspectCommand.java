@@ -45,7 +45,7 @@ public final class InspectCommand {
         out.accept(
             accepts
                 ? "There is no loss to accept. Nothing was changed."
-                : "These directories record nothing that the node waits for.");
+                : "These directories record no loss. If the node waits for other nodes, its log says why.");
       } else if (executes) {
         losses.forEach(loss -> loss.accept().run());
         out.accept("The loss is accepted. Start the node if it is not running.");
