@@ -399,7 +399,7 @@ public final class Partition {
     if (state.isNew() || state.replicas().size() == 1) {
       dataLossHandler.onTailVerified();
     }
-    if (logEnds == null || state.leader() != brokerId || !dataLossHandler.isTailInDoubt()) {
+    if (logEnds == null || state.leader() != brokerId || !dataLossHandler.needsComparison()) {
       recovery = null;
       return false;
     }
@@ -417,8 +417,10 @@ public final class Partition {
     runMaintenance(
         recovered -> {
           if (dataLossHandler.prepareForRole(state)) {
+            if (dataLossHandler.isTailInDoubt()) {
+              inDoubt.onRecovered();
+            }
             dataLossHandler.onTailVerified();
-            inDoubt.onRecovered();
             applyLeaderAndIsr(state, config);
             registry.put(handle, state.topicId());
           }

@@ -36,6 +36,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   private boolean reporting;
   private boolean caughtUp;
   private boolean tailInDoubt;
+  private boolean mayBeSnapshot;
 
   /** The directory that is known to have {@link ReplicaFlag#INTACT}. */
   private volatile @Nullable Path markedIntact;
@@ -63,6 +64,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
    * first LeaderAndIsr request.
    */
   void restore() {
+    mayBeSnapshot = partition.storage().directory().hadProcessCrash();
     firstLostOffset = ReplicaDataLossMarkerFile.read(partition.log().directory()).orElse(NONE_LOST);
     if (isPending()) {
       ReplicaFlag.INTACT.set(partition.log().directory(), false);
@@ -104,6 +106,15 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   /**
+   * Returns whether the log should be compared with the followers' before it leads. A killed
+   * process loses nothing, but a snapshot of its volume that is restored on the same host looks the
+   * same.
+   */
+  boolean needsComparison() {
+    return tailInDoubt || mayBeSnapshot;
+  }
+
+  /**
    * Doubts the end of a log that has just been opened, if this start or an earlier one followed a
    * loss.
    */
@@ -116,6 +127,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   void onTailVerified() {
+    mayBeSnapshot = false;
     if (tailInDoubt) {
       tailInDoubt = false;
       partition.storage().directory().state().setTailInDoubt(partition.topicPartition(), false);
@@ -125,6 +137,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   /** Notes whether a fetch has reached the leader's high watermark. */
   void onFetched(boolean complete) {
     caughtUp = complete;
+    mayBeSnapshot &= !complete || partition.recovery() != null;
   }
 
   /** Marks a replica that is in the ISR as intact, once it leads or has caught up. Thread-safe. */

@@ -31,11 +31,8 @@ final class UncleanRecovery {
   private static final Logger log = LoggerFactory.getLogger(UncleanRecovery.class);
   private static final RetryBackoff BACKOFF = new RetryBackoff(50, 1000);
 
-  /**
-   * A log that fsyncs every record is short only if it is a snapshot, which is too rare for a long
-   * wait.
-   */
-  private static final long FSYNCED_WAIT_MS = 2000;
+  /** A restored snapshot is too rare for a long wait. */
+  private static final long SNAPSHOT_WAIT_MS = 2000;
 
   private static final long NOTICE_MS = 3000;
 
@@ -64,7 +61,7 @@ final class UncleanRecovery {
     this.leaderEpoch = state.leaderEpoch();
     this.silent = new TreeSet<>(state.replicas());
     silent.remove(state.leader());
-    long waitMs = isFsynced() ? Math.min(FSYNCED_WAIT_MS, lookup.timeoutMs()) : lookup.timeoutMs();
+    long waitMs = isWhole() ? Math.min(SNAPSHOT_WAIT_MS, lookup.timeoutMs()) : lookup.timeoutMs();
     if (interrupted != null && interrupted.target == null) {
       waitMs = Math.min(waitMs, Math.max(NOTICE_MS, interrupted.deadlineMs - nowMs()));
     }
@@ -95,8 +92,7 @@ final class UncleanRecovery {
    * does not prove that it has every committed record (figure 8 of the Raft paper).
    */
   boolean mayTruncateTo(long offset) {
-    return offset
-        >= (isFsynced() ? partition.log().logEndOffset() : partition.log().highWatermark());
+    return offset >= (isWhole() ? partition.log().logEndOffset() : partition.log().highWatermark());
   }
 
   boolean hasReachedTarget() {
@@ -163,7 +159,7 @@ final class UncleanRecovery {
   }
 
   private void onTimeout() {
-    if (!isFsynced()) {
+    if (!isWhole()) {
       report(
           Level.WARN,
           "Some replicas did not report their logs after a crash, so the partition continues without any records that only they have",
@@ -230,8 +226,9 @@ final class UncleanRecovery {
         && !partition.log().isClosed();
   }
 
-  private boolean isFsynced() {
-    return partition.config().flushMessages() == 1;
+  /** Returns whether the log has all that it acknowledged, unless it is a restored snapshot. */
+  private boolean isWhole() {
+    return partition.config().flushMessages() == 1 || !partition.dataLossHandler().isTailInDoubt();
   }
 
   private long nowMs() {

@@ -14,6 +14,7 @@ import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.HostCrashDetector;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogSegmentSlice;
@@ -234,6 +235,13 @@ final class ReplicaTrio implements AutoCloseable {
         directory.markPossibleDataLoss();
       }
       disk = FaultyDisk.over(left);
+    }
+
+    /** Stops with the files that a killed process leaves, or a snapshot of its volume has. */
+    void kill() throws IOException {
+      stop();
+      Files.delete(disk.root().resolve(".kafka_cleanshutdown"));
+      HostCrashDetector.write(disk.root(), List.of());
     }
 
     void takeRole() {

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
@@ -226,6 +227,51 @@ class UncleanRecoveryTest {
       trio.elect(0);
       assertEquals(ALL, trio.leader().table());
       Await.strictly(trio.leader().broker().directories.online().get(0).state()::isSettled);
+    }
+  }
+
+  @Test
+  void olderSnapshotOnTheSameHostFetchesWhatTheOthersHave() throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.get(1).kill();
+      trio.put("d", "4");
+      trio.get(1).start();
+
+      trio.elect(1);
+
+      assertEquals("4", trio.leader().table().get("d"));
+    }
+  }
+
+  @Test
+  void killedLeaderTruncatesNothingForALaterEpoch() throws Exception {
+    try (ReplicaTrio trio = new ReplicaTrio(root, "orders", Map.of())) {
+      trio.put("a", "own");
+      trio.get(0).kill();
+      trio.elect(1);
+      trio.put("a", "later");
+      trio.get(0).start();
+      trio.get(0).takeRole();
+      trio.get(0).onLog(log -> log.updateHighWatermark(0));
+
+      trio.elect(0);
+
+      assertEquals(Map.of("a", "own"), trio.leader().table());
+      assertFalse(trio.leader().handle().mayHaveLostTail());
+    }
+  }
+
+  @Test
+  void killedFollowerThatHasCaughtUpAsksNobody() throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.get(1).kill();
+      trio.get(1).start();
+      trio.get(1).takeRole();
+      trio.replicate();
+
+      trio.elect(1);
+
+      assertEquals(0, trio.leader().lookups.get());
     }
   }
 
