@@ -3,6 +3,7 @@ package io.castellan.server.amqpnode;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.amqp.broker.Alarms;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.config.ClusterFormation;
 import io.castellan.server.amqpnode.AmqpEnsemble.Admission;
@@ -95,6 +96,7 @@ final class EmbeddedStore implements NodeStore {
     this.onDiskFailure = onDiskFailure;
     this.directory = new NodeDirectory(config.dataDir());
     try {
+      Alarms.freeReserveIfFull(directory.logs());
       open();
     } catch (IOException | RuntimeException e) {
       directory.close();

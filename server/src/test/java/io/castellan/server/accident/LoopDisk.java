@@ -43,6 +43,13 @@ final class LoopDisk {
     run("sync", Files.createTempFile(mountPoint, "bystander", ""));
   }
 
+  /** Takes all free space without writing it, and returns the file that has it. */
+  Path fill() throws IOException, InterruptedException {
+    Path filler = mountPoint.resolve("filler");
+    run("sh", "-c", "fallocate --length=1G \"$0\"; ! cat /dev/zero >>\"$0\"", filler);
+    return filler;
+  }
+
   /** Copies the device at one instant. What is written from now on is lost too. */
   void cutPower() throws IOException, InterruptedException {
     Path device = Path.of(run("findmnt", "--noheadings", "--output=SOURCE", mountPoint));

@@ -31,7 +31,7 @@ class PowerCutTest {
     run(
         System.getProperty(
                 "castellan.cuts",
-                "KRAFT_3.FIRST_HAS_ALL,AMQP_3.LAST_HAS_ALL,ZOOKEEPER_1.NONE_HAS_ALL")
+                "KRAFT_3.FIRST_HAS_ALL,AMQP_3.LAST_HAS_ALL,ZOOKEEPER_1.NONE_HAS_ALL,AMQP_1.FULL_AT_START")
             .split(",", -1));
   }
 

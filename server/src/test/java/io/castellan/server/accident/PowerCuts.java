@@ -35,6 +35,8 @@ final class PowerCuts {
     LAST_HAS_ALL,
     /** None has, three times in a row. What is acknowledged after an fsync survives. */
     NONE_HAS_ALL,
+    /** Another program has filled the first machine's disk when it starts again. */
+    FULL_AT_START,
     /**
      * The keys of a compacted topic are rewritten between cuts. None falls behind its synced value.
      */
@@ -99,6 +101,7 @@ final class PowerCuts {
         case FIRST_HAS_ALL -> cutAfterWrites(1, List.of(replicas.get(0)));
         case LAST_HAS_ALL -> cutAfterWrites(1, List.of(replicas.get(replicas.size() - 1)));
         case NONE_HAS_ALL -> cutAfterWrites(3, List.of());
+        case FULL_AT_START -> cutAndFill(replicas.get(0));
         case COMPACTION -> cutWhileCompacting((TopicWorkload) trial.workload);
       }
     } catch (Exception | AssertionError e) {
@@ -115,6 +118,16 @@ final class PowerCuts {
       trial.start(site.machines.subList(0, site.machines.size() - 1), Map.of());
       trial.expectServed();
     }
+  }
+
+  private void cutAndFill(Machine machine) throws Exception {
+    cutPower(false);
+    Path filler = requireNonNull(disks.get(machine)).fill();
+    trial.start(site.machines, Map.of());
+    Await.until("the end of the start", () -> !machine.isStarting());
+    assertTrue(machine.isRunning(), "The start on a full disk has failed");
+    Files.delete(filler);
+    trial.expectServed();
   }
 
   private void cutWhileCompacting(TopicWorkload clients) throws Exception {

@@ -62,6 +62,14 @@ public final class Alarms {
     }
   }
 
+  /** Frees the reserve of a full disk for a start, which writes before the first {@link #check}. */
+  public static void freeReserveIfFull(Path directory) throws IOException {
+    Path reserve = directory.resolve(RESERVE_FILE);
+    if (Files.exists(reserve) && Files.getFileStore(reserve).getUsableSpace() < RESERVE_BYTES / 2) {
+      Files.delete(reserve);
+    }
+  }
+
   /** Sets the limit as a share of the heap. Like the other limits, it applies at the next check. */
   public void setMemoryWatermark(double share) {
     setMemoryLimit((long) (share * Runtime.getRuntime().maxMemory()));
