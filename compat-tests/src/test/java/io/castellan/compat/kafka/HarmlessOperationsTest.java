@@ -44,8 +44,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * The control for the harmless operations of {@code AccidentTableTest}: where the original starts
- * unattended and loses nothing, so does Castellan. The original may fail only where its metadata
- * ends up older than its broker, and that is reported as skipped.
+ * unattended and loses nothing, so does Castellan. The original may fail only where a test expects
+ * it, and that is reported as skipped.
  */
 @FullMatrix
 @ZooKeeperOnly
@@ -73,7 +73,8 @@ class HarmlessOperationsTest {
   @ParameterizedTest
   @EnumSource
   void amqp(HarmlessOperation operation) throws Exception {
-    compare(operation, Rabbit::new, Set.of());
+    // The second pass deletes nothing, and RabbitMQ does not start with a stale write-ahead log.
+    compare(operation, Rabbit::new, Set.of(HarmlessOperation.COPIED_IN_TWO_PASSES));
   }
 
   private static void compare(
