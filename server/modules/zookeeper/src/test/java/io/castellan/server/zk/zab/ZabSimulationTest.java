@@ -54,7 +54,8 @@ class ZabSimulationTest {
   @CsvSource({"3, 1", "5, 0"})
   void restoreReachesAllServersOrNone(int voters, int observers) {
     int restores = 0;
-    for (long seed = 1; seed <= SEEDS; seed++) {
+    // Too few histories may have hardly any restore that succeeds.
+    for (long seed = 1; seed <= Math.max(SEEDS, 20); seed++) {
       SimulatedEnsemble cluster =
           new SimulatedEnsemble(seed, voters, observers, InjectedZabBug.NONE);
       cluster.startWithRestores();
