@@ -89,13 +89,15 @@ final class SegmentSalvage {
   }
 
   /**
-   * No checksum covers a base offset, so one that jumps is believed only if what follows agrees.
+   * No checksum covers a base offset, so one that jumps is believed only if what follows agrees. In
+   * a compacted log, so does a batch whose length was never written.
    */
   private boolean followsGap(SegmentBatchHeaderCursor batch, long expected) {
     return batch.baseOffset() > expected
         && (size - batch.end() < Long.BYTES
             ? !dense || endOffset != UNKNOWN_END
-            : baseOffsetAt(batch.end()) > batch.lastOffset());
+            : baseOffsetAt(batch.end()) > batch.lastOffset()
+                || (!dense && UnflushedPageLossDetector.hasZeroLength(segment, batch.end())));
   }
 
   /** Returns the position of the first valid batch after a run, or the segment's size. */
@@ -143,6 +145,7 @@ final class SegmentSalvage {
     int position = ranges.get(0).until();
     boolean atEnd = ranges.get(1).from() == size;
     return ((hostCrashed || atEnd) && UnflushedPageLossDetector.hasLostPages(segment, position))
+        || (hostCrashed && atEnd && !dense && UnflushedPageLossDetector.hasLostLastSector(segment))
         || (atEnd
             && !hasWholeBatch(position)
             && UnflushedPageLossDetector.isPartialBatch(segment, position));

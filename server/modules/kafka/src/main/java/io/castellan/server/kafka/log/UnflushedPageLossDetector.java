@@ -14,6 +14,7 @@ import java.util.zip.CRC32C;
  */
 final class UnflushedPageLossDetector {
   private static final int PAGE_BYTES = 4096;
+  private static final int SECTOR_BYTES = 512;
   private static final int CHUNK_BYTES = 1 << 16;
 
   private UnflushedPageLossDetector() {}
@@ -62,6 +63,16 @@ final class UnflushedPageLossDetector {
       crc.update(chunk);
     }
     return (int) crc.getValue() != checksum;
+  }
+
+  static boolean hasZeroLength(LogSegment segment, int position) {
+    return isZero(read(segment, position + Long.BYTES, Integer.BYTES));
+  }
+
+  /** A disk may write only some sectors of a page. Not for messages, which may end in zeros. */
+  static boolean hasLostLastSector(LogSegment segment) {
+    int from = (segment.sizeInBytes() - 1) / SECTOR_BYTES * SECTOR_BYTES;
+    return isZero(read(segment, from, segment.sizeInBytes() - from));
   }
 
   private static boolean isZero(ByteBuffer bytes) {
