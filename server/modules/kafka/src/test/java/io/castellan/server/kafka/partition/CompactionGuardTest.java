@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.server.kafka.partition.ReplicaTrio.Replica;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.testing.Await;
+import io.castellan.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +36,7 @@ class CompactionGuardTest {
   /** In this history, recovery deletes a segment that the next cut could bring back. */
   private static final int FIRST_SEED = 13;
 
-  private static final int SEEDS = Integer.getInteger("castellan.seeds", 3);
+  private static final int SEEDS = Seeds.count(3);
 
   @TempDir Path root;
 

@@ -11,6 +11,7 @@ import io.castellan.server.kafka.replication.core.HandoverPlanner.Broker;
 import io.castellan.server.kafka.replication.core.HandoverPlanner.Fitness;
 import io.castellan.server.kafka.replication.core.HandoverPlanner.Plan;
 import io.castellan.server.kafka.replication.core.HandoverPlanner.Replica;
+import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * and it then takes writes if enough replicas are well.
  */
 class HandoverPlannerTest {
-  private static final int SEEDS = 100;
+  private static final int SEEDS = Seeds.count(100);
   private static final TopicPartition ID = new TopicPartition("t", 0);
   private static final Broker CONNECTED = new Broker(false, false, true, true);
 
