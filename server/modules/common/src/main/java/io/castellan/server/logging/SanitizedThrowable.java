@@ -100,7 +100,7 @@ public final class SanitizedThrowable implements IThrowableProxy {
     return original.isCyclic();
   }
 
-  /** Prints as the original would with the escaped messages. */
+  /** Prints as the unescaped throwable would, but with the escaped messages. */
   @SuppressWarnings("OverrideThrowableToString")
   private static final class Copy extends Exception {
     private static final long serialVersionUID = 1L;

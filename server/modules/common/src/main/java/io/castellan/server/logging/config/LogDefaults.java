@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Stands in for the variables and jars that a logging file had in the original's installation. */
+/** Stands in for the variables and jars that a logging file had in Apache's installation. */
 final class LogDefaults {
   private LogDefaults() {}
 

@@ -200,7 +200,7 @@ public final class StartGuard {
     }
   }
 
-  /** The broker must be registered, so that a clone cannot outdate the original. */
+  /** The broker must be registered, so that a clone cannot make its directories look old. */
   public void recordStart() throws Exception {
     started = record(await(runs.lastRun()), false, false);
   }
