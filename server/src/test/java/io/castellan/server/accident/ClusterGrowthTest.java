@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.testing.Await;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -53,7 +54,7 @@ class ClusterGrowthTest {
               cluster.threads.submit(() -> transact(cluster)),
               cluster.threads.submit(() -> publish(queues)),
               cluster.threads.submit(() -> watchIsrs(cluster)));
-      awaitWrites();
+      awaitWrites(load);
       cluster.run("drain 3 --execute").expect(1, "would leave 2");
 
       cluster.start(cluster.spares);
@@ -63,7 +64,7 @@ class ClusterGrowthTest {
         Await.eventually(
             () -> assertTrue(cluster.logs(spare).toString().contains("__amqp_quorum")));
       }
-      awaitWrites();
+      awaitWrites(load);
 
       String drain = "drain " + cluster.spares.get(0).id + " " + cluster.spares.get(1).id;
       cluster.run(drain + " --execute --throttle=4").expect(0, "can be switched off");
@@ -71,7 +72,7 @@ class ClusterGrowthTest {
         Await.eventually(() -> assertEquals(Map.of(), cluster.logs(spare)));
         spare.stop();
       }
-      awaitWrites();
+      awaitWrites(load);
       loaded = false;
       for (Future<?> client : load) {
         client.get(2, TimeUnit.MINUTES);
@@ -95,11 +96,25 @@ class ClusterGrowthTest {
     }
   }
 
-  private void awaitWrites() throws Exception {
+  private void awaitWrites(List<Future<?>> load) throws Exception {
     int records = committed.size();
     int messages = confirmed.acknowledged().size();
+    Await.strictly("a transaction", () -> isRunning(load) && committed.size() > records);
     Await.strictly(
-        () -> committed.size() > records && confirmed.acknowledged().size() > messages + 12);
+        "confirms",
+        Duration.ofSeconds(70), // The publisher gives up first, and names the cause.
+        () -> isRunning(load) && confirmed.acknowledged().size() > messages + 12);
+  }
+
+  /** Throws what has ended a client. */
+  private static boolean isRunning(List<Future<?>> load) throws Exception {
+    for (Future<?> client : load) {
+      if (client.isDone()) {
+        client.get();
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Aborts every third transaction. */
