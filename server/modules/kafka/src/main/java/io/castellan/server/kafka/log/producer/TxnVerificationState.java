@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * verification by the transaction coordinator (KIP-890). Owned by the partition's lane.
  */
 public final class TxnVerificationState {
-  private static final class PendingVerification {
+  private final class PendingVerification {
     final short epoch;
     final long createdMs;
 
@@ -39,7 +39,7 @@ public final class TxnVerificationState {
         guards.remove();
       }
       guards.add(guard);
-      guard.requireVerification();
+      guard.requireVerification(term);
       return new ProducerStateManager.Rejection(
           ErrorCode.INVALID_TXN_STATE,
           "The transaction must be verified with the transaction coordinator");
@@ -47,12 +47,19 @@ public final class TxnVerificationState {
   }
 
   private final LongObjectMap<PendingVerification> pending = new LongObjectHashMap<>(4);
+  private Object term = new Object();
 
   /** Checks whether a batch may start a transaction. Returns the rejection, or null if it may. */
   public ProducerStateManager.@Nullable Rejection check(
       RecordBatch batch, VerificationGuard guard, long nowMs) {
     PendingVerification entry = pending.get(batch.producerId());
     if (guard.isVerificationRequired()) {
+      if (!guard.isFrom(term)) {
+        // The transaction is probably still open, so the error must be one that producers retry.
+        return new ProducerStateManager.Rejection(
+            ErrorCode.NOT_LEADER_OR_FOLLOWER,
+            "The leader epoch or the log directory changed while the transaction was verified");
+      }
       if (entry == null || !entry.guards.contains(guard)) {
         return new ProducerStateManager.Rejection(
             ErrorCode.INVALID_TXN_STATE,
@@ -152,6 +159,7 @@ public final class TxnVerificationState {
    */
   public void clear() {
     pending.clear();
+    term = new Object();
   }
 
   int size() {

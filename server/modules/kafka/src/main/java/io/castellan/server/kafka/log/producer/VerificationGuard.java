@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.log.producer;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A token that accompanies a transactional batch through verification (KIP-890). If the batch would
  * start a transaction on the partition, the partition rejects it and remembers the guard. The
@@ -8,17 +10,22 @@ package io.castellan.server.kafka.log.producer;
  * invalidates the guard, because the late batch would start a hanging transaction.
  */
 public final class VerificationGuard {
-  private volatile boolean verificationRequired;
+  /** Identifies the leadership in which the partition asked for verification. */
+  private volatile @Nullable Object term;
 
   /**
    * Returns true if the partition requires verification with the transaction coordinator before it
    * accepts the batch.
    */
   public boolean isVerificationRequired() {
-    return verificationRequired;
+    return term != null;
   }
 
-  void requireVerification() {
-    verificationRequired = true;
+  void requireVerification(Object term) {
+    this.term = term;
+  }
+
+  boolean isFrom(Object term) {
+    return term.equals(this.term);
   }
 }

@@ -118,12 +118,16 @@ class VerificationGuardTest {
   }
 
   @Test
-  void leaderChangeCancelsPendingTransactionVerification() throws Exception {
+  void leaderChangeMakesTheProducerRetryAPendingVerification() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard guard = new VerificationGuard();
       append(test, 0, guard);
       test.log.becomeLeader(3);
-      assertEquals(ErrorCode.INVALID_TXN_STATE, append(test, 0, guard));
+      assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, append(test, 0, guard));
+      VerificationGuard retry = new VerificationGuard();
+      append(test, 0, retry);
+      assertTrue(retry.isVerificationRequired());
+      assertEquals(ErrorCode.NONE, append(test, 0, retry));
     }
   }
 
