@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,7 @@ public final class Backlog {
   /** A message at the back of a quorum queue, with the ids that the next messages then got. */
   private record Requeued(long id, long nextNormal, long nextUrgent) {}
 
-  private final MessageIndex index = new MessageIndex();
+  private final MessageIndex index;
   private final Map<Integer, long[]> nextIds = new HashMap<>();
 
   /** The messages that a quorum queue serves before all others. */
@@ -52,6 +53,15 @@ public final class Backlog {
 
   /** Counts the messages that leave, whatever their priority, as RabbitMQ does. */
   private int turn;
+
+  public Backlog() {
+    this(change -> {});
+  }
+
+  /** Creates a backlog that reports each change of its {@link #heapBytes}. */
+  public Backlog(LongConsumer onHeapChange) {
+    index = new MessageIndex(onHeapChange);
+  }
 
   /** Adds a message, which is ready unless it is dead, and returns it as the index has it. */
   public Entry add(Entry entry) {
@@ -125,8 +135,14 @@ public final class Backlog {
     return index.anyDelivered();
   }
 
+  /** Returns the heap that every replica needs. */
   public long heapBytes() {
-    return index.heapBytes() + 100L * (returned.size() + requeued.size());
+    return index.heapBytes();
+  }
+
+  /** Returns the further heap of what only the owner knows. */
+  long ownerHeapBytes() {
+    return 100L * (returned.size() + requeued.size());
   }
 
   public long count() {

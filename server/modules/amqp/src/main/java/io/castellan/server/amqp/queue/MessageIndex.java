@@ -81,6 +81,7 @@ public final class MessageIndex {
 
   private final TreeMap<Long, Chunk> chunks = new TreeMap<>();
   private final TreeMap<Long, Chunk> readyChunks = new TreeMap<>();
+  private final LongConsumer onHeapChange;
 
   /** The chunk of the last addition. It stays when it is empty, or a short queue would churn. */
   private @Nullable Chunk tail;
@@ -89,6 +90,10 @@ public final class MessageIndex {
   private long count;
   private long bytes;
   private long heapBytes;
+
+  MessageIndex(LongConsumer onHeapChange) {
+    this.onHeapChange = onHeapChange;
+  }
 
   long count() {
     return count;
@@ -100,6 +105,11 @@ public final class MessageIndex {
 
   long heapBytes() {
     return heapBytes;
+  }
+
+  private void countHeap(long change) {
+    heapBytes += change;
+    onHeapChange.accept(change);
   }
 
   private @Nullable Chunk chunk(long id) {
@@ -121,7 +131,7 @@ public final class MessageIndex {
     if (chunk == null) {
       chunk = new Chunk(id & -Long.SIZE);
       chunks.put(chunk.firstId, chunk);
-      heapBytes += CHUNK_BYTES;
+      countHeap(CHUNK_BYTES);
     }
     Chunk before = tail;
     tail = chunk;
@@ -140,7 +150,7 @@ public final class MessageIndex {
     if (entry.expiresAtMs != NEVER && chunk.expiries == null) {
       chunk.expiries = new long[Long.SIZE];
       Arrays.fill(chunk.expiries, NEVER);
-      heapBytes += Long.SIZE * 8;
+      countHeap(Long.SIZE * 8);
     }
     if (chunk.expiries != null) {
       chunk.expiries[slot] = entry.expiresAtMs;
@@ -185,7 +195,7 @@ public final class MessageIndex {
   private void dropIfEmpty(Chunk chunk) {
     if (chunk.present == 0 && !chunk.equals(tail)) {
       chunks.remove(chunk.firstId);
-      heapBytes -= chunk.heapBytes();
+      countHeap(-chunk.heapBytes());
       lastUsed = null;
     }
   }
@@ -219,7 +229,7 @@ public final class MessageIndex {
     if (death != null) {
       if (chunk.deaths == null) {
         chunk.deaths = new DeathReason[Long.SIZE];
-        heapBytes += Long.SIZE * 4;
+        countHeap(Long.SIZE * 4);
       }
       chunk.deaths[slot(id)] = death;
       chunk.dead |= 1L << id;
@@ -235,7 +245,7 @@ public final class MessageIndex {
     Chunk chunk = requireNonNull(chunk(id));
     if (returns != 0 && chunk.returns == null) {
       chunk.returns = new int[Long.SIZE];
-      heapBytes += Long.SIZE * 4;
+      countHeap(Long.SIZE * 4);
     }
     if (chunk.returns != null) {
       chunk.returns[slot(id)] = returns;

@@ -645,6 +645,7 @@ public final class QueueState {
   /** Returns the heap that the queue takes besides its backlog. */
   public long heapBytes() {
     return QUEUE_BYTES
+        + backlog.ownerHeapBytes()
         + (long) HELD_BYTES * (held.size() + 2L * consumers.size())
         + 40L * (deadLetters.size() + delayed.size());
   }

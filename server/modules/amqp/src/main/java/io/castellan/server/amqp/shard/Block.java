@@ -12,6 +12,7 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stored format of a shard: each record's value is a block of entries, which are applied
@@ -55,6 +56,10 @@ final class Block {
   private static final int NAMED = 2;
   private static final int DELETED = 3;
   private static final int RENUMBERED = 4;
+
+  /** A queue and its {@link QueueEnd}. Without one, the queue is in service again. */
+  private static final int ENDED = 5;
+
   private static final List<DeathReason> DEATHS =
       List.of(
           DeathReason.REJECTED,
@@ -89,6 +94,8 @@ final class Block {
     default void died(long queue, long id, DeathReason death) {}
 
     default void named(long queue, QueueName name) {}
+
+    default void ended(long queue, @Nullable QueueEnd end) {}
 
     default void deleted(long queue) {}
 
@@ -188,6 +195,7 @@ final class Block {
       case NAMED ->
           visitor.named(
               in.readLong(), new QueueName(RecordCodec.readString(in), RecordCodec.readString(in)));
+      case ENDED -> visitor.ended(in.readLong(), in.isReadable() ? QueueEnd.read(in) : null);
       case DELETED -> visitor.deleted(in.readLong());
       case RENUMBERED -> visitor.renumbered(in.readLong(), in.readLong());
       default -> {}
@@ -343,6 +351,17 @@ final class Block {
           () -> {
             RecordCodec.writeString(changes.writeLong(queue), name.vhost);
             RecordCodec.writeString(changes, name.name);
+          });
+    }
+
+    void ended(long queue, @Nullable QueueEnd end) {
+      extension(
+          ENDED,
+          () -> {
+            changes.writeLong(queue);
+            if (end != null) {
+              end.write(changes);
+            }
           });
     }
 

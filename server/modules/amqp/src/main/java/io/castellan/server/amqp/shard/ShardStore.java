@@ -46,6 +46,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   private final UndoLog undoLog;
   private final Map<Long, Backlog> backlogs = new HashMap<>();
   private final Map<Long, Logged<QueueName>> names = new HashMap<>();
+  private final Map<Long, Logged<QueueEnd>> ends = new HashMap<>();
   private final Map<Long, Logged<Block.Mark>> marks = new LinkedHashMap<>();
   private final TreeMap<Long, LogRegion> regions = new TreeMap<>();
   private LogRegion lastUsed;
@@ -60,6 +61,9 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   private long appendedBytes;
   private long logBytes;
   private long liveBytes;
+
+  /** The heap of the backlogs. They report each change, so that no tick has to visit them. */
+  private long backlogBytes;
 
   ShardStore(long startOffset, StateBudget.Account account) {
     this.startOffset = startOffset;
@@ -149,7 +153,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   }
 
   Backlog backlog(long queue) {
-    return backlogs.computeIfAbsent(queue, id -> new Backlog());
+    return backlogs.computeIfAbsent(queue, id -> new Backlog(change -> backlogBytes += change));
   }
 
   Set<Long> queues() {
@@ -342,25 +346,48 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   }
 
   @Override
+  public void ended(long queue, @Nullable QueueEnd end) {
+    set(ends, queue, end == null ? null : new Logged<>(end, endOffset()));
+  }
+
+  @Nullable QueueEnd end(long queue) {
+    Logged<QueueEnd> end = ends.get(queue);
+    return end == null ? null : end.value;
+  }
+
+  Set<Long> endedQueues() {
+    return Set.copyOf(ends.keySet());
+  }
+
+  @Override
   public void deleted(long queue) {
     Backlog backlog = backlogs.get(queue);
     if (backlog != null) {
       backlog.forEach(entry -> onRemoved(queue, entry));
-      backlogs.remove(queue);
+      forget(queue);
     }
     set(names, queue, null);
+    set(ends, queue, null);
+  }
+
+  private void forget(long queue) {
+    Backlog backlog = backlogs.remove(queue);
+    backlogBytes -= backlog == null ? 0 : backlog.heapBytes();
   }
 
   @Override
   public void renumbered(long queue, long newQueue) {
+    forget(newQueue);
     backlogs.put(newQueue, backlog(queue));
     backlogs.remove(queue);
     undo(
         () -> {
+          forget(queue);
           backlogs.put(queue, backlog(newQueue));
           backlogs.remove(newQueue);
         });
     set(names, newQueue, set(names, queue, null));
+    set(ends, newQueue, set(ends, queue, null));
   }
 
   /** Puts a value last, or with null removes it, and returns the one from before. */
@@ -375,11 +402,15 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     return before;
   }
 
-  /** Writes the marks and names again that only blocks before an offset have. */
+  /** Writes the marks, names and ends again that only blocks before an offset have. */
   void carryOver(long offset, Block.Writer writer) {
     for (long session : loggedBefore(marks, offset)) {
       writer.mark(mark(session));
       mark(mark(session));
+    }
+    for (long queue : loggedBefore(ends, offset)) {
+      writer.ended(queue, end(queue));
+      ended(queue, end(queue));
     }
     for (long queue : loggedBefore(names, offset)) {
       QueueName name = requireNonNull(set(names, queue, null)).value;
@@ -417,7 +448,8 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
                     }));
       }
       loggedBefore(names, offset).forEach(queue -> set(names, queue, null));
-      backlogs.values().removeIf(backlog -> backlog.count() == 0);
+      loggedBefore(ends, offset).forEach(queue -> set(ends, queue, null));
+      backlogs.keySet().stream().filter(queue -> count(queue) == 0).toList().forEach(this::forget);
     }
   }
 
@@ -465,9 +497,9 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   void account(long otherBytes) {
     account.set(
         otherBytes
-            + (long) NAME_BYTES * names.size()
+            + (long) NAME_BYTES * (names.size() + ends.size())
             + regions.values().stream().mapToLong(LogRegion::heapBytes).sum()
-            + backlogs.values().stream().mapToLong(Backlog::heapBytes).sum());
+            + backlogBytes);
   }
 
   @Override
