@@ -65,6 +65,11 @@ public interface RecordLog {
     return 0;
   }
 
+  /** Returns where this replica keeps a snapshot, or null if the log ends with the process. */
+  default @Nullable ReplicaSnapshots snapshots() {
+    return null;
+  }
+
   /** Lets every replica delete the records before a committed offset. Only a leader can. */
   void deleteBefore(long offset);
 }

@@ -22,6 +22,7 @@ import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.RecordLog;
+import io.castellan.server.logs.ReplicaSnapshots;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -246,6 +247,11 @@ final class LocalRecordLog implements RecordLog {
       PartitionHandle handle = partitions.find(partition);
       (handle == null ? fallbackReader : handle.diskReadExecutor()).execute(task);
     };
+  }
+
+  @Override
+  public ReplicaSnapshots snapshots() {
+    return new ReplicaSnapshotFile(partition, partitions);
   }
 
   @Override

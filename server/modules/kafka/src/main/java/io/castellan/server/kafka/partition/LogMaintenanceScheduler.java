@@ -7,6 +7,7 @@ import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.logs.LogCluster;
 import io.castellan.server.storage.StorageException;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -451,6 +452,9 @@ public final class LogMaintenanceScheduler {
                         // The flush did not finish because a segment file is missing. It may have
                         // been deleted externally, so schedule a repair of the log.
                         partition.scheduleRepair();
+                      } else if (LogCluster.isDense(partition.topicPartition().topic())) {
+                        // An AMQP shard is recovered from here, and never from a recovery mark.
+                        partition.storage().checkpointRecoveryPoints();
                       }
                     }));
   }

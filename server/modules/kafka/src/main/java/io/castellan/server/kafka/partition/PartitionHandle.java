@@ -10,6 +10,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.CompressionPolicy;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.SegmentFlushTask;
 import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
@@ -377,6 +378,23 @@ public final class PartitionHandle implements FetchablePartition {
         .execute(
             () -> partition.storage().refreshCheckpoints(topicPartition(), complete, complete));
     return done;
+  }
+
+  /**
+   * Fsyncs the closed segments of an AMQP shard on a thread that may block, and then checkpoints
+   * its recovery point, without waiting for the intervals of either.
+   */
+  public void advanceRecoveryPoint(Executor flusher) {
+    Consumer<PartitionLog> advance =
+        log -> {
+          SegmentFlushTask task = log.pendingFlush();
+          if (task == null) {
+            partition.storage().checkpointRecoveryPoints();
+          } else {
+            flusher.execute(() -> LogMaintenanceScheduler.flush(partition, log, task));
+          }
+        };
+    partition.executor().executeOnLaneThread(() -> partition.runMaintenance(advance));
   }
 
   /** Applies a new topic config. */

@@ -283,6 +283,11 @@ final class StorageLane {
     }
   }
 
+  /** Queues a write of the directory's checkpoints, which nothing waits for. */
+  void checkpointRecoveryPoints() {
+    checkpoints.refresh(() -> {}, () -> {});
+  }
+
   /**
    * Schedules a test write to the log directory that holds a partition; see {@link
    * LogDirCheckpointWriter#probeDisk}.
