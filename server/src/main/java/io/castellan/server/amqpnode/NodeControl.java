@@ -103,6 +103,10 @@ final class NodeControl implements BrokerService.Dependent, HealthSource, AutoCl
   @Override
   public @Nullable String reasonNotInSync() {
     String notReady = reasonNotReady();
+    AmqpApp running = app;
+    if (notReady == null && running != null) {
+      notReady = running.management().health().reasonNotInSync();
+    }
     return notReady != null ? notReady : store.reasonNotInSync();
   }
 

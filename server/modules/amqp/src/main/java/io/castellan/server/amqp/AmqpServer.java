@@ -106,6 +106,7 @@ public final class AmqpServer implements AutoCloseable {
 
   private void startComponents() throws IOException, InterruptedException {
     broker.join(defaults());
+    broker.shards().awaitLoaded();
     management.start();
     // The ports open last, because scripts and load balancers take an open port for a ready node.
     resumeListeners();

@@ -29,13 +29,22 @@ record AmqpChecks(AmqpBroker broker, Connections connections) implements HealthS
   }
 
   @Nullable String reasonNotInService() {
-    return broker.isInMaintenance() ? "this node is in maintenance mode" : reasonNotInCluster();
+    String reason =
+        broker.isInMaintenance() ? "this node is in maintenance mode" : reasonNotInCluster();
+    return reason != null ? reason : broker.shards().reasonLoading(false);
   }
 
   @Override
   public @Nullable String reasonNotReady() {
     String reason = reasonNotInService();
     return reason == null && connections.isSuspended() ? NO_LISTENERS : reason;
+  }
+
+  /** A rolling restart must not hand queues to a follower that is still loading them. */
+  @Override
+  public @Nullable String reasonNotInSync() {
+    String reason = reasonNotReady();
+    return reason != null ? reason : broker.shards().reasonLoading(true);
   }
 
   @Override

@@ -261,7 +261,7 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
     return now.leader() >= 0 && broker.members().isRunning(now.leader());
   }
 
-  /** Fails while a replica on this node is not in sync. */
+  /** Fails while a replica on this node is not in sync, or is loading its queues. */
   private ManagementResponse synced(ManagementRequest request) {
     int self = broker.self().brokerId();
     PlacedTopics topics = broker.membership().topics();
@@ -271,7 +271,7 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
                 topic.partitions().get(partition).replicas().contains(self)
                     && !topic.partitions().get(partition).isr().contains(self));
     return behind.isEmpty()
-        ? ok()
+        ? okUnless(broker.shards().reasonLoading(true), null)
         : failed(
             "Replicas on this node are still catching up",
             "queues",

@@ -125,6 +125,11 @@ public final class Backlog {
     index.forEach(chunk -> chunk.present, id -> visitor.accept(requireNonNull(index.get(id))));
   }
 
+  /** Returns the messages as they are now. Any thread may read them while the backlog changes. */
+  public Iterable<Entry> snapshot() {
+    return index.snapshot();
+  }
+
   /** Visits the messages that a restart loses. The visitor may remove them. */
   public void forEachTransient(Consumer<Entry> visitor) {
     index.forEach(chunk -> ~chunk.persistent, id -> visitor.accept(requireNonNull(index.get(id))));

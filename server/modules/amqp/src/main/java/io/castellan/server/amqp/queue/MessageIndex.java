@@ -4,7 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.amqp.message.DeathReason;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
+import java.util.NoSuchElementException;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -67,8 +69,42 @@ public final class MessageIndex {
     long persistent;
     long dead;
 
+    /** How many snapshots had been taken when it was made. Each later one has it. */
+    int generation;
+
     Chunk(long firstId) {
       this.firstId = firstId;
+    }
+
+    Chunk copy() {
+      Chunk copy = new Chunk(firstId);
+      System.arraycopy(locations, 0, copy.locations, 0, Long.SIZE);
+      System.arraycopy(bodySizes, 0, copy.bodySizes, 0, Long.SIZE);
+      System.arraycopy(overheads, 0, copy.overheads, 0, Long.SIZE);
+      copy.expiries = expiries == null ? null : expiries.clone();
+      copy.returns = returns == null ? null : returns.clone();
+      copy.deaths = deaths == null ? null : deaths.clone();
+      copy.present = present;
+      copy.ready = ready;
+      copy.delivered = delivered;
+      copy.persistent = persistent;
+      copy.dead = dead;
+      return copy;
+    }
+
+    Entry entry(long id) {
+      long bit = 1L << id;
+      int slot = slot(id);
+      return new Entry(
+          id,
+          locations[slot],
+          bodySizes[slot],
+          bodySizes[slot] + overheads[slot] * OVERHEAD_UNIT,
+          expiries == null ? NEVER : expiries[slot],
+          (persistent & bit) != 0,
+          (delivered & bit) != 0,
+          returns == null ? 0 : returns[slot],
+          (dead & bit) == 0 ? null : requireNonNull(deaths)[slot]);
     }
 
     int heapBytes() {
@@ -90,6 +126,7 @@ public final class MessageIndex {
   private long count;
   private long bytes;
   private long heapBytes;
+  private int generation;
 
   MessageIndex(LongConsumer onHeapChange) {
     this.onHeapChange = onHeapChange;
@@ -120,6 +157,59 @@ public final class MessageIndex {
     return lastUsed;
   }
 
+  /**
+   * Returns a message's chunk for a change. Invariant: a chunk that a snapshot has changes only in
+   * {@code ready}, which no snapshot reads. For any other change, a copy takes its place.
+   */
+  private Chunk writable(long id) {
+    Chunk chunk = requireNonNull(chunk(id));
+    if (chunk.generation == generation) {
+      return chunk;
+    }
+    Chunk copy = chunk.copy();
+    copy.generation = generation;
+    chunks.put(copy.firstId, copy);
+    readyChunks.replace(copy.firstId, copy);
+    tail = chunk.equals(tail) ? copy : tail;
+    lastUsed = copy;
+    return copy;
+  }
+
+  /** Returns the messages as they are now, for any thread. It copies one reference for a chunk. */
+  Iterable<Entry> snapshot() {
+    generation++;
+    Chunk[] frozen = chunks.values().toArray(new Chunk[0]);
+    return () -> new EntryIterator(frozen);
+  }
+
+  private static final class EntryIterator implements Iterator<Entry> {
+    private final Chunk[] chunks;
+    private int index = -1;
+    private long remaining;
+
+    EntryIterator(Chunk[] chunks) {
+      this.chunks = chunks;
+    }
+
+    @Override
+    public boolean hasNext() {
+      while (remaining == 0 && index + 1 < chunks.length) {
+        remaining = chunks[++index].present;
+      }
+      return remaining != 0;
+    }
+
+    @Override
+    public Entry next() {
+      if (!hasNext()) {
+        throw new NoSuchElementException();
+      }
+      long id = chunks[index].firstId + Long.numberOfTrailingZeros(remaining);
+      remaining &= remaining - 1;
+      return chunks[index].entry(id);
+    }
+  }
+
   private static int slot(long id) {
     return (int) id & (Long.SIZE - 1);
   }
@@ -130,8 +220,11 @@ public final class MessageIndex {
     Chunk chunk = chunk(id);
     if (chunk == null) {
       chunk = new Chunk(id & -Long.SIZE);
+      chunk.generation = generation;
       chunks.put(chunk.firstId, chunk);
       countHeap(CHUNK_BYTES);
+    } else {
+      chunk = writable(id);
     }
     Chunk before = tail;
     tail = chunk;
@@ -166,26 +259,12 @@ public final class MessageIndex {
 
   @Nullable Entry get(long id) {
     Chunk chunk = chunk(id);
-    long bit = 1L << id;
-    if (chunk == null || (chunk.present & bit) == 0) {
-      return null;
-    }
-    int slot = slot(id);
-    return new Entry(
-        id,
-        chunk.locations[slot],
-        chunk.bodySizes[slot],
-        chunk.bodySizes[slot] + chunk.overheads[slot] * OVERHEAD_UNIT,
-        chunk.expiries == null ? NEVER : chunk.expiries[slot],
-        (chunk.persistent & bit) != 0,
-        (chunk.delivered & bit) != 0,
-        chunk.returns == null ? 0 : chunk.returns[slot],
-        (chunk.dead & bit) == 0 ? null : requireNonNull(chunk.deaths)[slot]);
+    return chunk == null || (chunk.present & (1L << id)) == 0 ? null : chunk.entry(id);
   }
 
   void remove(long id) {
     setReady(id, false);
-    Chunk chunk = requireNonNull(chunk(id));
+    Chunk chunk = writable(id);
     chunk.present &= ~(1L << id);
     count--;
     bytes -= chunk.bodySizes[slot(id)];
@@ -217,13 +296,13 @@ public final class MessageIndex {
   }
 
   void setDelivered(long id, boolean delivered) {
-    Chunk chunk = requireNonNull(chunk(id));
+    Chunk chunk = writable(id);
     chunk.delivered = delivered ? chunk.delivered | (1L << id) : chunk.delivered & ~(1L << id);
   }
 
   /** Returns by how much the number of dead letters has changed. */
   int setDeath(long id, @Nullable DeathReason death) {
-    Chunk chunk = requireNonNull(chunk(id));
+    Chunk chunk = writable(id);
     int before = Long.bitCount(chunk.dead);
     chunk.dead &= ~(1L << id);
     if (death != null) {
@@ -238,11 +317,11 @@ public final class MessageIndex {
   }
 
   void setLocation(long id, long location) {
-    requireNonNull(chunk(id)).locations[slot(id)] = location;
+    writable(id).locations[slot(id)] = location;
   }
 
   void setReturns(long id, int returns) {
-    Chunk chunk = requireNonNull(chunk(id));
+    Chunk chunk = writable(id);
     if (returns != 0 && chunk.returns == null) {
       chunk.returns = new int[Long.SIZE];
       countHeap(Long.SIZE * 4);

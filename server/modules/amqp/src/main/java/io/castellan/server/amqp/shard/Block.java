@@ -48,7 +48,7 @@ final class Block {
   private static final int MARK = 5;
 
   // Further kinds of entry are ENQUEUEs whose count of targets is the negated kind. A release that
-  // does not know a kind skips it.
+  // does not know a kind skips it. A new kind needs a new version of ShardSnapshot.
 
   /** A mask like that of REMOVED, and an index into DEATHS. */
   private static final int DIED = 1;
@@ -60,7 +60,8 @@ final class Block {
   /** A queue and its {@link QueueEnd}. Without one, the queue is in service again. */
   private static final int ENDED = 5;
 
-  private static final List<DeathReason> DEATHS =
+  /** The stored code of a reason is its index. */
+  static final List<DeathReason> DEATHS =
       List.of(
           DeathReason.REJECTED,
           DeathReason.EXPIRED,
@@ -272,6 +273,7 @@ final class Block {
     }
 
     void enqueue(List<Target> targets, Message message) {
+      // Invariant: the entry begins at what nextLocation has returned, where the index will look.
       begin()
           .ensureWritable(
               message.size() + (targets.size() + 4) * TARGET_ENTRY_BYTES + changes.readableBytes());

@@ -19,13 +19,53 @@ final class LogRegion {
   private int[] others = NO_COUNTS;
   private int sharedCount;
 
+  /** Whether a snapshot has the two arrays too, so that they are copied before a change. */
+  private boolean frozen;
+
   LogRegion(long firstOffset) {
-    this.firstOffset = firstOffset;
-    this.endOffset = firstOffset;
+    this(firstOffset, firstOffset, 0, 0);
   }
 
-  /** Counts a further queue of a message. */
-  void share(long location) {
+  LogRegion(long firstOffset, long endOffset, long bytes, long liveBytes) {
+    this.firstOffset = firstOffset;
+    this.endOffset = endOffset;
+    this.bytes = bytes;
+    this.liveBytes = liveBytes;
+  }
+
+  /** Returns a copy for reading, which later changes do not reach. */
+  LogRegion snapshot() {
+    LogRegion copy = new LogRegion(firstOffset, endOffset, bytes, liveBytes);
+    copy.locations = locations;
+    copy.others = others;
+    copy.sharedCount = sharedCount;
+    frozen = true;
+    return copy;
+  }
+
+  private void makeWritable() {
+    if (frozen) {
+      frozen = false;
+      locations = locations.clone();
+      others = others.clone();
+    }
+  }
+
+  int sharedCount() {
+    return sharedCount;
+  }
+
+  long sharedLocation(int index) {
+    return locations[index];
+  }
+
+  int otherQueues(int index) {
+    return others[index];
+  }
+
+  /** Counts further queues of a message. */
+  void share(long location, int queues) {
+    makeWritable();
     int index = Arrays.binarySearch(locations, 0, sharedCount, location);
     if (index < 0) {
       index = -index - 1;
@@ -39,7 +79,7 @@ final class LogRegion {
       locations[index] = location;
       others[index] = 0;
     }
-    others[index]++;
+    others[index] += queues;
   }
 
   /** Counts a queue that no longer has a message, and returns whether another still does. */
@@ -47,6 +87,7 @@ final class LogRegion {
     int index = Arrays.binarySearch(locations, 0, sharedCount, location);
     boolean shared = index >= 0 && others[index] > 0;
     if (shared) {
+      makeWritable();
       others[index]--;
     }
     return shared;

@@ -13,6 +13,7 @@ import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.RecordLog;
+import io.castellan.server.logs.ReplicaSnapshots;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's replica of a shard. It replays the log, and starts a leader when it has the role.
+ * This node's replica of a shard. It loads its snapshot, replays the log from there, and starts a
+ * leader when it has the role.
  *
  * <p>Owned by its lane. Only {@link #read} runs on the log's reader threads, and it hands its
  * blocks back to the lane.
@@ -40,6 +42,9 @@ final class Shard {
   /** By then, the other replicas have done the same. */
   private static final int ROLL_TICKS = 8;
 
+  /** After this many ticks without a block, a short tail is worth a snapshot too. */
+  private static final int QUIET_TICKS = 8;
+
   final ShardId id;
   final Lane lane;
   private final RecordLog records;
@@ -47,6 +52,7 @@ final class Shard {
   private final StateBudget.Scope budget;
   private final ShardCleaner.Turn turn;
   private final BooleanSupplier isLedElsewhere;
+  private final @Nullable ShardSnapshotter snapshotter;
 
   /** Requests that arrived while this replica was about to lead. */
   private final List<Runnable> early = new ArrayList<>();
@@ -62,10 +68,16 @@ final class Shard {
   private int idleTicks;
   private int rolledTicks;
   private boolean reading;
-  private boolean restarted = true;
+  private boolean stopped;
   private int failures;
   private long retryAtMs = Long.MIN_VALUE;
   private volatile boolean warm;
+
+  /** Whether the store has caught up with the log once. Unlike warmth, it outlasts a failover. */
+  private volatile boolean loaded;
+
+  /** Whether no node has served the shard since this one started. */
+  private volatile boolean restarted = true;
 
   Shard(
       ShardId id,
@@ -82,12 +94,33 @@ final class Shard {
     this.host = host;
     this.budget = budget;
     this.isLedElsewhere = isLedElsewhere;
+    ReplicaSnapshots file = records.snapshots();
+    snapshotter =
+        file == null
+            ? null
+            : new ShardSnapshotter(id, file, records.reader(), lane::executeOnLaneThread);
     lane.onDrained(() -> withLeader(ShardLeader::flush));
   }
 
   /** Returns whether the replica has little left to replay. Any thread may ask. */
   boolean isWarm() {
     return warm;
+  }
+
+  /**
+   * Returns whether the replica has blocks that it has yet to load or, if it is elected, to serve
+   * for the first time. Any thread may ask.
+   */
+  boolean isLoading(boolean elected) {
+    RecordLog.State state = records.state();
+    return state != null && state.endOffset() > 0 && (!loaded || (elected && restarted));
+  }
+
+  /** Completes once the replica leads, or is not about to. */
+  CompletableFuture<Void> whenSettled() {
+    step();
+    boolean waits = leader == null && epoch != RecordLog.FOLLOWER;
+    return CompletableFuture.runAsync(() -> {}, waits ? early::add : Runnable::run);
   }
 
   void withLeader(Consumer<ShardLeader> action) {
@@ -121,6 +154,7 @@ final class Shard {
 
   void tick() {
     step();
+    keepSnapshot();
     long offset = store == null ? 0 : store.endOffset();
     idleTicks = offset == tickOffset ? Math.min(idleTicks + 1, IDLE_TICKS) : 0;
     tickOffset = offset;
@@ -137,11 +171,40 @@ final class Shard {
     }
   }
 
+  private void keepSnapshot() {
+    if (snapshotter != null && store != null && loaded && !stopped && !snapshotter.isBusy()) {
+      snapshotter.trim(store);
+      if (snapshotter.isDue(store, idleTicks >= QUIET_TICKS, host.diskFree())) {
+        snapshot();
+      }
+    }
+  }
+
+  /** Takes a snapshot, unless the store is not fit for one right now. */
+  void snapshot() {
+    withLeader(ShardLeader::flush);
+    RecordLog.State state = records.state();
+    if (snapshotter == null || store == null || state == null) {
+      return;
+    }
+    // Invariant: a snapshot has whole blocks only. What a flush releases may begin the next one.
+    if (leader != null && leader.isSealed()) {
+      snapshotter.save(store, state.startOffset(), leader::afterCommit);
+    } else if (leader == null && store.isCommitted() && continues(store, state)) {
+      snapshotter.save(store, state.startOffset(), Runnable::run);
+    }
+  }
+
   /** Does what the replica's role and offsets call for. */
   void step() {
+    if (stopped) {
+      return;
+    }
     RecordLog.State state = records.state();
     int newEpoch = state == null ? RecordLog.FOLLOWER : state.leaderEpoch();
-    restarted &= !isLedElsewhere.getAsBoolean();
+    if (restarted && isLedElsewhere.getAsBoolean()) {
+      restarted = false;
+    }
     // The store of a leader, or of a replica that was about to lead, includes uncommitted blocks.
     // Another leader may have replaced them, so they are undone even if this node leads again.
     if (newEpoch != epoch && epoch != RecordLog.FOLLOWER) {
@@ -156,7 +219,13 @@ final class Shard {
     }
     epoch = newEpoch;
     Definitions definitions = host.definitions();
-    if (store == null) {
+    if (store == null && reading) {
+      return;
+    } else if (store == null && snapshotter != null && state.endOffset() > 0) {
+      reading = true;
+      snapshotter.load(state.startOffset(), budget.open(StateKind.MESSAGES), this::onLoaded);
+      return;
+    } else if (store == null) {
       store = new ShardStore(state.startOffset(), budget.open(StateKind.MESSAGES));
     }
     ShardStore replaying = store;
@@ -178,9 +247,9 @@ final class Shard {
       return;
     }
     warm = true;
+    loaded = true;
     replaying.startAt(state.startOffset());
     if (epoch != RecordLog.FOLLOWER && definitions.version() != Definitions.UNKNOWN) {
-
       leader =
           new ShardLeader(id, records, epoch, replaying, lane, host, restarted, turn, this::fail);
       restarted = false;
@@ -191,9 +260,23 @@ final class Shard {
     }
   }
 
+  private void onLoaded(ShardStore restored) {
+    reading = false;
+    store = restored;
+    RecordLog.State state = records.state();
+    // The next step discards such a store, and must not load it again.
+    if (state != null && !continues(restored, state)) {
+      requireNonNull(snapshotter).distrust();
+    }
+    step();
+  }
+
   /** Returns whether the log still has a store's last block, or begins right after it. */
   private boolean continues(ShardStore replayed, RecordLog.State state) {
     long end = replayed.endOffset();
+    if (state.startOffset() < replayed.startOffset()) {
+      return false; // The replica has fetched blocks again that the store takes for deleted.
+    }
     // Invariant: no store outlives the truncation of its blocks, as after an unclean election. The
     // log may have grown back to the same length, so the leader epoch is compared too (KIP-101).
     return end == state.startOffset()
@@ -215,7 +298,9 @@ final class Shard {
       int began, List<RecordLog.Entry> blocks, long end, @Nullable Exception readFailure) {
     reading = false;
     ShardStore replaying = store;
-    if (replaying != null && began == generation) {
+    RecordLog.State state = records.state();
+    // A follower's log may have been truncated and filled again between the step and its read.
+    if (replaying != null && began == generation && state != null && continues(replaying, state)) {
       Exception failure = readFailure;
       try {
         blocks.forEach(block -> replaying.replay(block, records.epochAt(block.offset())));
@@ -237,7 +322,10 @@ final class Shard {
             !blocks.isEmpty());
         return;
       }
-      warm |= replaying.endOffset() >= end;
+      if (replaying.endOffset() >= end) {
+        warm = true;
+        loaded = true;
+      }
     }
     step();
   }
@@ -253,6 +341,11 @@ final class Shard {
     long backoffMs = BACKOFF.delayMs(++failures);
     retryAtMs = lane.clock().monotonicMs() + backoffMs;
     lane.schedule(backoffMs + 1, this::step);
+    // A start does not read the bodies that a snapshot covers, so a delivery or a copy finds their
+    // damage. The snapshot would bring the lost messages back, and fail the next leader as well.
+    if (damaged && snapshotter != null) {
+      snapshotter.distrust();
+    }
     stepDown(damaged);
   }
 
@@ -270,6 +363,10 @@ final class Shard {
     if (store != null && (discardsStore || !store.rollBack())) {
       store.close();
       store = null;
+      loaded = false;
+    }
+    if (snapshotter != null) {
+      snapshotter.onStepDown();
     }
     leader = null;
     generation++;
@@ -292,5 +389,19 @@ final class Shard {
       leader.afterCommit(() -> drained.complete(null));
     }
     return drained;
+  }
+
+  /** Starts nothing more, and completes once a snapshot for the next start is written. */
+  CompletableFuture<Void> stop() {
+    stopped = true;
+    if (snapshotter == null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    if (store != null
+        && (snapshotter.hasFailed() || snapshotter.isDue(store, true, host.diskFree()))) {
+      stepDown(false); // The other replicas may have stopped, so that nothing more commits.
+      snapshot();
+    }
+    return snapshotter.whenIdle();
   }
 }

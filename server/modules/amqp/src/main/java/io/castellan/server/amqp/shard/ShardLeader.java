@@ -484,6 +484,11 @@ final class ShardLeader implements QueueState.Owner {
     return queues.values().stream().collect(Collectors.toMap(QueueState::id, QueueState::stats));
   }
 
+  /** Returns whether all that has been applied is in sealed blocks. */
+  boolean isSealed() {
+    return writer.isEmpty();
+  }
+
   /** Runs an action once all that has been applied so far is committed. */
   void afterCommit(Runnable action) {
     committer.afterCommit(action);

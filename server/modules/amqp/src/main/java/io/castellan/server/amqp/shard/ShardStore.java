@@ -38,9 +38,10 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   private static final int MAX_MARKS = 1024;
 
   private static final int NAME_BYTES = 300;
+  private static final int MESSAGE_BYTES = 17;
 
   /** A value, and the last block that has it. */
-  private record Logged<T>(T value, long offset) {}
+  record Logged<T>(T value, long offset) {}
 
   private final StateBudget.Account account;
   private final UndoLog undoLog;
@@ -61,6 +62,8 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   private long appendedBytes;
   private long logBytes;
   private long liveBytes;
+  private long messageCount;
+  private long lastSalvagedOffset = -1;
 
   /** The heap of the backlogs. They report each change, so that no tick has to visit them. */
   private long backlogBytes;
@@ -72,6 +75,56 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     open = new LogRegion(startOffset);
     lastUsed = open;
     regions.put(startOffset, open);
+  }
+
+  /**
+   * Returns the store as it is now, without visiting its messages. No entry of the next block must
+   * have been applied.
+   *
+   * <p>Invariant: the snapshot and the later blocks amount to what all blocks do. So whatever a
+   * replay leaves in the store must be in the snapshot too.
+   */
+  ShardSnapshot snapshot() {
+    Map<Long, Iterable<Entry>> messages = new HashMap<>();
+    backlogs.forEach(
+        (queue, backlog) -> {
+          if (backlog.count() > 0 || names.containsKey(queue)) {
+            messages.put(queue, backlog.snapshot());
+          }
+        });
+    ShardSnapshot.Tables tables =
+        new ShardSnapshot.Tables(
+            regions.values().stream().map(LogRegion::snapshot).toList(),
+            List.copyOf(marks.values()),
+            new HashMap<>(names),
+            new HashMap<>(ends));
+    return new ShardSnapshot(startOffset, lastEpoch, tables, messages);
+  }
+
+  /** Completes a new store, to whose backlogs the messages of a snapshot have been added. */
+  void restore(long savedStartOffset, int epoch, ShardSnapshot.Tables tables) {
+    // A crash can take a log's start back. The store's follows, so that it is deleted again.
+    startOffset = Math.min(startOffset, savedStartOffset);
+    lastEpoch = epoch;
+    regions.clear();
+    for (LogRegion region : tables.regions()) {
+      regions.put(region.firstOffset, region);
+      logBytes += region.bytes;
+      liveBytes += region.liveBytes;
+      open = region;
+    }
+    lastUsed = open;
+    appendedBytes = logBytes;
+    tables.marks().forEach(mark -> marks.put(mark.value.session(), mark));
+    names.putAll(tables.names());
+    ends.putAll(tables.ends());
+    messageCount = backlogs.values().stream().mapToLong(Backlog::count).sum();
+    commit(endOffset());
+  }
+
+  /** Returns the last block that was replayed without its damaged parts, or -1. */
+  long lastSalvagedOffset() {
+    return lastSalvagedOffset;
   }
 
   /** Returns the offset of the next block. */
@@ -112,6 +165,9 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
       throw new IllegalArgumentException("offset " + endOffset() + " is missing");
     }
     Block.read(block.offset(), requireNonNull(block.value()), this);
+    if (Block.isSalvaged(requireNonNull(block.value()))) {
+      lastSalvagedOffset = block.offset();
+    }
     onBlock(block, epoch);
   }
 
@@ -238,14 +294,19 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   }
 
   private void hold(long location, int size, boolean shared) {
+    // Invariant: a region has live bytes exactly while a queue has a message in it. That alone
+    // keeps
+    // it from deletion, so every message is held once when it comes, and released once when it
+    // goes.
     LogRegion region = region(location);
     if (shared) {
-      region.share(location);
+      region.share(location, 1);
     }
     lastLocation = location;
     long bytes = Block.TARGET_ENTRY_BYTES + (shared ? 0L : size);
     region.count(bytes);
     liveBytes += bytes;
+    messageCount++;
   }
 
   /** Returns whether another queue still has the message. */
@@ -258,6 +319,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     long bytes = Block.TARGET_ENTRY_BYTES + (shared ? 0L : size);
     region.count(-bytes);
     liveBytes -= bytes;
+    messageCount--;
     return shared;
   }
 
@@ -487,6 +549,15 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
 
   long liveBytes() {
     return liveBytes;
+  }
+
+  long logBytes() {
+    return logBytes;
+  }
+
+  /** Returns about the heap of what a snapshot has to visit. */
+  long indexBytes() {
+    return MESSAGE_BYTES * messageCount + (long) NAME_BYTES * (names.size() + regions.size());
   }
 
   long garbageBytes() {

@@ -46,6 +46,8 @@ import org.jspecify.annotations.Nullable;
 public final class Shards implements AutoCloseable {
   private static final int MAX_LANES = 6;
   private static final long DRAIN_MS = 2000;
+  private static final long LOAD_MS = 5000;
+  private static final long SNAPSHOT_MS = 10_000;
 
   private final LogCluster cluster;
   private final Member self;
@@ -212,6 +214,30 @@ public final class Shards implements AutoCloseable {
     return shards.values().stream().allMatch(Shard::isWarm);
   }
 
+  /**
+   * Waits until the queues that this node leads are served. The wait is short, so that a shard that
+   * replays its whole log does not keep clients from the others.
+   */
+  public void awaitLoaded() {
+    onAll(Shard::whenSettled).completeOnTimeout(null, LOAD_MS, TimeUnit.MILLISECONDS).join();
+  }
+
+  /** Returns which shards this node is still loading, as a health check's reason, or null. */
+  public @Nullable String reasonLoading(boolean withFollowers) {
+    List<String> loading = new ArrayList<>();
+    shards.forEach(
+        (id, shard) -> {
+          boolean elected = leader(cluster, id) == self.brokerId();
+          if ((elected || withFollowers) && shard.isLoading(elected)) {
+            loading.add(id.toString());
+          }
+        });
+    loading.sort(null);
+    return loading.isEmpty()
+        ? null
+        : "this node is loading the queues of " + String.join(", ", loading);
+  }
+
   /** Returns the counts of the queues that this node owns, by id. */
   public CompletableFuture<Map<Long, QueueStats>> stats() {
     Map<Long, QueueStats> all = new ConcurrentHashMap<>();
@@ -244,10 +270,11 @@ public final class Shards implements AutoCloseable {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /** Waits a little for what has been applied to be committed, and stops. */
+  /** Waits a little for what has been applied to be committed and for the snapshots, and stops. */
   @Override
   public void close() {
     onAll(Shard::drain).completeOnTimeout(null, DRAIN_MS, TimeUnit.MILLISECONDS).join();
+    onAll(Shard::stop).completeOnTimeout(null, SNAPSHOT_MS, TimeUnit.MILLISECONDS).join();
     resources.close();
   }
 }

@@ -10,6 +10,9 @@
  * <p>Committed means what it does for a Kafka producer with {@code acks=all}: every in-sync replica
  * has the block. The guarantees hold as long as the next leader has every committed block.
  *
+ * <p>A start loads the replica's snapshot and replays the rest. The snapshot is a local file, not a
+ * record: in the log it would be replicated and copied, and its damage could lose messages.
+ *
  * <p>The log records which messages exist, and whether each was delivered, requeued or
  * dead-lettered. It does not record consumers, or who holds an unacknowledged message. Sessions
  * tell each new leader that; see {@link io.castellan.server.amqp.shard.ShardApi}.
