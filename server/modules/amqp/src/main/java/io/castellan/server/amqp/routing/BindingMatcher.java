@@ -1,5 +1,7 @@
 package io.castellan.server.amqp.routing;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
@@ -143,7 +145,7 @@ interface BindingMatcher {
     private String hashed(Message message) {
       if (header != null) {
         FieldValue value = message.headers().get(String.valueOf(header.asString()));
-        return value == null ? "" : value.asString() + "/" + value.asLong();
+        return value == null ? "" : text(value);
       } else if (property == null) {
         return message.routingKey();
       }
@@ -153,6 +155,20 @@ interface BindingMatcher {
         case "timestamp" -> String.valueOf(properties.timestamp());
         default -> String.valueOf(properties.messageId());
       };
+    }
+
+    /**
+     * Invariant: a value has the same text on every node and in later releases, or its key moves.
+     */
+    private static String text(FieldValue value) {
+      if (value.value() instanceof byte[] bytes) {
+        // Some clients send as bytes what others send as a string.
+        return text(FieldValue.of(new String(bytes, ISO_8859_1)));
+      } else if (value.asString() != null || value.asLong() != null) {
+        return value.asString() + "/" + value.asLong();
+      }
+      // Unlike toString, this ignores a table's order, and is the same for a float on every JDK.
+      return Integer.toString(value.hashCode());
     }
 
     private static long mix(long value) {

@@ -1,11 +1,13 @@
 package io.castellan.server.amqp.routing;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.FieldTable;
+import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.definition.Definition.Exchange;
@@ -14,9 +16,11 @@ import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.Message;
+import java.math.BigDecimal;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -86,6 +90,41 @@ class ExchangeRouterTest {
       add(new Binding("/", name, name.equals("a") ? "b" : "a", false, "", FieldTable.EMPTY));
     }
     assertEquals(List.of("q"), route("a", ""));
+  }
+
+  @Test
+  void hashHeaderOfAnyTypeSpreads() {
+    FieldTable arguments = FieldTable.EMPTY.with("hash-header", FieldValue.of("id"));
+    add(new Exchange("/", "h", Exchange.HASH, true, false, false, arguments));
+    bind("h", "a", "1");
+    bind("h", "b", "1");
+    List<IntFunction<FieldValue>> types =
+        List.of(
+            id -> FieldValue.of("id" + id),
+            id -> FieldValue.bytes(("id" + id).getBytes(UTF_8)),
+            id -> FieldValue.bytes(new byte[] {(byte) (id | 128), (byte) (id / 128 + 128)}),
+            id -> new FieldValue('I', id),
+            id -> new FieldValue('f', (float) id),
+            id -> new FieldValue('D', BigDecimal.valueOf(id, 2)),
+            id -> FieldValue.of(id / 4.0),
+            FieldValue::timestamp,
+            id -> FieldValue.of(List.of(FieldValue.bytes(("id" + id).getBytes(UTF_8)))),
+            id -> FieldValue.of(FieldTable.EMPTY.with("n", FieldValue.of(id))));
+    for (IntFunction<FieldValue> type : types) {
+      List<String> queues = routeByHeader(type);
+      assertEquals(200, Collections.frequency(queues, "a"), 50, type.apply(0).toString());
+      assertEquals(queues, routeByHeader(type));
+    }
+    assertEquals(routeByHeader(types.get(0)), routeByHeader(types.get(1)));
+  }
+
+  private List<String> routeByHeader(IntFunction<FieldValue> value) {
+    return IntStream.range(0, 400)
+        .mapToObj(
+            id -> BasicProperties.EMPTY.withHeaders(FieldTable.EMPTY.with("id", value.apply(id))))
+        .map(properties -> Message.of("h", "", properties, new byte[0]))
+        .map(message -> router.route(requireNonNull(router.table("/", "h")), message).get(0).name())
+        .toList();
   }
 
   @Test
