@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Where shovels are safer than RabbitMQ's, and where they run. */
 @Tag("slow")
@@ -40,6 +41,9 @@ class ShovelTest {
   /** Drops a message that is returned twice. */
   private static final Map<String, Object> IMPATIENT =
       Map.of("x-queue-type", "quorum", "x-delivery-limit", 1);
+
+  private static final Map<String, Object> FULL =
+      Map.of("x-max-length", 0, "x-overflow", "reject-publish");
 
   @TempDir Path root;
   private AmqpTestCluster cluster;
@@ -90,6 +94,91 @@ class ShovelTest {
     awaitStatus("forwarded", "6");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "quorum", "stream", "exchange"})
+  void aRejectedMessageHoldsUpNoOtherQueueAndOutlivesItsLink(String source) throws Exception {
+    start(1, Map.of());
+    channel.queueDeclare(
+        "full", true, false, false, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+    channel.queueDeclare("b", true, false, false, null);
+    publish("full", 0, 1);
+    admitMover();
+    String from = "'src-exchange':'amq.fanout'";
+    if (!source.equals("exchange")) {
+      channel.queueDeclare("a", true, false, false, Map.of("x-queue-type", source));
+      channel.queueBind("a", "amq.fanout", "");
+      from = "'src-queue':'a'" + (source.equals("stream") ? FROM_FIRST : "");
+    }
+    set(api, "'src-uri':'amqp://mover:p@','dest-uri':'amqp://','dest-exchange':''," + from);
+    awaitStatus("state", "running");
+    // It alone is larger than a batch.
+    channel.basicPublish("amq.fanout", "full", null, new byte[5 << 20]);
+    awaitStatus("blocked_status", "flow");
+    publish("amq.fanout", "b", 0, 20);
+    assertEquals(numbers(0, 20), take("b", 20));
+    if (!source.equals("exchange")) {
+      Await.strictly(
+          "the acks", () -> api.get("queues/%2F/a").path("messages_unacknowledged").asInt() == 1);
+    }
+
+    lockOutMover();
+    admitMover();
+    awaitStatus("blocked_status", "flow");
+    publish("amq.fanout", "b", 20, 30);
+    assertEquals(numbers(20, 30), take("b", 10));
+    assertEquals(List.of(1, 5 << 20), take("full", 2).stream().map(String::length).toList());
+    awaitStatus("forwarded", "31");
+    awaitStatus("blocked_status", "running");
+  }
+
+  @Test
+  void aMessageThatClosesTheChannelHoldsUpNoOtherQueue() throws Exception {
+    start(1, Map.of("consumer_timeout", "100"));
+    channel.queueDeclare("a", true, false, false, IMPATIENT);
+    channel.queueBind("a", "amq.fanout", "");
+    for (String queue : List.of("b", "closed")) {
+      channel.queueDeclare(queue, true, false, false, null);
+      channel.queueBind(queue, "amq.topic", queue);
+    }
+    admitMover();
+    api.create("topic-permissions/%2F/mover", "{'exchange':'amq.topic','write':'^b$','read':''}");
+    publish("amq.fanout", "closed", 0, 3);
+    publish("amq.fanout", "b", 0, 20);
+    set(
+        api,
+        "'src-uri':'amqp://','dest-uri':'amqp://mover:p@','src-queue':'a','dest-exchange':'amq.topic'");
+    assertEquals(numbers(0, 20), take("b", 20));
+    awaitStatus("stuck_reason", "access to topic 'closed'");
+    api.expect(204, "DELETE", "topic-permissions/%2F/mover", "");
+    assertEquals(Set.copyOf(numbers(0, 3)), Set.copyOf(take("closed", 3)));
+    Await.strictly("the reason to go", () -> !status().has("stuck_reason"));
+    assertEquals(3, cluster.server(0).connections().churn().connectionsOpened(), "No reconnect");
+  }
+
+  @Test
+  void outagesOfTheSourceDoNotLoseARefusedMessage() throws Exception {
+    start(1, Map.of());
+    channel.queueDeclare("a", true, false, false, IMPATIENT);
+    channel.queueDeclare("full", true, false, false, FULL);
+    channel.queueBind("full", "amq.fanout", "");
+    publish("a", 0, 1);
+    admitMover();
+    set(
+        api,
+        "'src-uri':'amqp://mover:p@','dest-uri':'amqp://','src-queue':'a','dest-exchange':'amq.fanout'");
+    for (int outage = 0; outage < 2; outage++) {
+      awaitStatus("blocked_status", "flow");
+      lockOutMover();
+      admitMover();
+    }
+    channel.queueDeclare("b", true, false, false, null);
+    channel.queueBind("b", "amq.fanout", "");
+    channel.queueDelete("full");
+    assertEquals("0", take("b", 1).get(0));
+    publish("a", 1, 2);
+    awaitStatus("forwarded", "2");
+  }
+
   @Test
   void declaresADeletedDestinationAgainAndResumesAStream() throws Exception {
     start(1, Map.of());
@@ -111,8 +200,7 @@ class ShovelTest {
   void outagesOfTheDestinationDoNotUseUpTheDeliveryLimit() throws Exception {
     start(1, Map.of());
     channel.queueDeclare("a", true, false, false, IMPATIENT);
-    channel.queueDeclare(
-        "b", true, false, false, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
+    channel.queueDeclare("b", true, false, false, FULL);
     publish("a", 0, 3);
     admitMover();
     set(api, "'src-uri':'amqp://','dest-uri':'amqp://mover:p@'," + A_TO_B);
@@ -353,8 +441,12 @@ class ShovelTest {
   }
 
   private void publish(String queue, int from, int to) throws Exception {
+    publish("", queue, from, to);
+  }
+
+  private void publish(String exchange, String key, int from, int to) throws Exception {
     for (String body : numbers(from, to)) {
-      channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, body.getBytes(UTF_8));
+      channel.basicPublish(exchange, key, MessageProperties.PERSISTENT_BASIC, body.getBytes(UTF_8));
     }
     channel.waitForConfirmsOrDie(60_000);
   }

@@ -64,6 +64,8 @@ public final class AmqpLink implements AutoCloseable {
   /** Whether the server would answer {@code connection.close}. */
   private boolean open;
 
+  private boolean hasChannel;
+
   /** Whether a frame may be partly written, so that a heartbeat must wait. */
   private volatile boolean writing;
 
@@ -205,6 +207,11 @@ public final class AmqpLink implements AutoCloseable {
   /** Opens the channel again, after a refusal that has left the link {@link #isOpen open}. */
   public void openChannel() throws IOException {
     call(new ChannelMethod.Open(), ChannelMethod.OpenOk.class);
+    hasChannel = true;
+  }
+
+  public boolean hasChannel() {
+    return hasChannel;
   }
 
   /** Drops the time limit: a server that sends heartbeats may now take as long as it needs. */
@@ -262,6 +269,16 @@ public final class AmqpLink implements AutoCloseable {
   /** Queues a method, which leaves before the next read at the latest. */
   public void send(Method method) {
     Frames.writeMethod(output, method instanceof ConnectionMethod ? 0 : CHANNEL, method);
+  }
+
+  /**
+   * Queues the acknowledgements for some deliveries, in ascending order.
+   *
+   * @param multiple whether no earlier delivery is open, so that one for the last will do
+   */
+  public void ack(List<Long> tags, boolean multiple) {
+    tags.subList(multiple ? tags.size() - 1 : 0, tags.size())
+        .forEach(tag -> send(new BasicMethod.Ack(tag, multiple)));
   }
 
   public void publish(BasicMethod.Publish method, Content content) throws IOException {
@@ -336,6 +353,7 @@ public final class AmqpLink implements AutoCloseable {
 
   private Command check(Command command) throws IOException {
     if (command.method() instanceof ChannelMethod.Close close) {
+      hasChannel = false;
       send(new ChannelMethod.CloseOk());
       throw new RefusedException(server + " refused: " + close.replyText(), close.replyCode());
     } else if (command.method() instanceof BasicMethod.Cancel) {

@@ -20,7 +20,8 @@ public final class MessageForwarder {
 
   /** Takes the acknowledgements for the source. */
   public interface Acknowledger {
-    void ack(long deliveryTag, boolean multiple);
+    /** Takes the tags of a batch's confirmed messages, in order, and whether those are all. */
+    void ack(List<Long> deliveryTags, boolean all);
   }
 
   private final Acknowledger source;
@@ -33,12 +34,14 @@ public final class MessageForwarder {
   private long moved;
   private long refused;
 
-  /** The target's channel must be in confirm mode, with nothing published yet. */
+  /**
+   * The target's channel must be in confirm mode, with nothing published yet. One acknowledgement
+   * may cover all lower tags, so no earlier message may be left out.
+   */
   public MessageForwarder(AmqpLink source, AmqpLink target) {
-    this((tag, multiple) -> source.send(new BasicMethod.Ack(tag, multiple)), target);
+    this(source::ack, target);
   }
 
-  /** One acknowledgement may cover all lower tags, so no earlier message may be left out. */
   public MessageForwarder(Acknowledger source, AmqpLink target) {
     this.source = source;
     this.target = target;
@@ -83,10 +86,10 @@ public final class MessageForwarder {
     try {
       awaitConfirms(confirmed);
     } finally {
-      if (confirmed.cardinality() == batch.size() && !batch.isEmpty()) {
-        source.ack(batch.get(batch.size() - 1), true);
-      } else {
-        confirmed.stream().forEach(i -> source.ack(batch.get(i), false));
+      if (!confirmed.isEmpty()) {
+        source.ack(
+            confirmed.stream().mapToObj(batch::get).toList(),
+            confirmed.cardinality() == batch.size());
       }
       moved += confirmed.cardinality();
       batch.clear();

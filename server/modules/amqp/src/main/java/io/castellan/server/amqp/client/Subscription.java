@@ -1,8 +1,10 @@
 package io.castellan.server.amqp.client;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.amqp.protocol.BasicMethod;
+import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.Command;
 import io.castellan.amqp.protocol.Content;
 import io.castellan.amqp.protocol.FieldTable;
@@ -12,7 +14,12 @@ import org.jspecify.annotations.Nullable;
 /** A consumer. After the last message that it needs, call {@link #finish}. */
 public final class Subscription {
   /** A message, and how it was delivered. */
-  public record Delivery(BasicMethod.Deliver method, Content content) {}
+  public record Delivery(BasicMethod.Deliver method, Content content) {
+    public FieldTable headers() {
+      return requireNonNullElse(
+          BasicProperties.parse(content.properties()).headers(), FieldTable.EMPTY);
+    }
+  }
 
   private final AmqpLink link;
   private final String tag;

@@ -78,7 +78,12 @@ public record ShovelConfig(
       @Nullable String routingKey,
       FieldTable properties,
       boolean forwardHeaders,
-      boolean timestampHeader) {}
+      boolean timestampHeader) {
+    /** Returns whether every message goes to the same queue, by its name. */
+    public boolean isOneQueue() {
+      return "".equals(exchange) && routingKey != null;
+    }
+  }
 
   public boolean isStatic() {
     return vhost.isEmpty();

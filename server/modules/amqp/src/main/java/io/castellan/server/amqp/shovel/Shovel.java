@@ -1,25 +1,21 @@
 package io.castellan.server.amqp.shovel;
 
 import io.castellan.amqp.protocol.AmqpException;
-import io.castellan.amqp.protocol.BasicMethod;
-import io.castellan.amqp.protocol.ConfirmMethod;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.client.AmqpLink;
-import io.castellan.server.amqp.client.MessageForwarder;
 import io.castellan.server.amqp.client.RefusedException;
-import io.castellan.server.amqp.client.Subscription.Delivery;
 import io.castellan.server.amqp.config.AmqpUri;
 import io.castellan.server.amqp.config.ShovelConfig;
-import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.lane.BoundedWorkerPool;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,27 +36,20 @@ final class Shovel {
   /** How long a stopping shovel may wait for confirms, without which its batch comes twice. */
   private static final int GRACE_MS = 3000;
 
-  private static final RetryBackoff AFTER_NACK = new RetryBackoff(20, 1000);
-
   private final ShovelConfig config;
   private final ShovelConnector connector;
   private final AmqpBroker broker;
   private final ShovelIntake intake;
-  private final boolean confirms;
+  private final OfferSchedule schedule;
   private final BoundedWorkerPool worker = new BoundedWorkerPool("amqp-shovel", 1, 1);
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
-
-  /**
-   * How many messages to publish at once. It is 1 after a refusal, and then doubles, because those
-   * published with a refused one may arrive without a confirm, and so again at every attempt.
-   */
-  private int window = Integer.MAX_VALUE;
 
   private String lastFailure = "";
   private boolean publishing;
   private volatile @Nullable Thread thread;
   private volatile boolean stopping;
   private volatile boolean rejected;
+  private volatile @Nullable String stuckReason;
   private volatile @Nullable AmqpLink target;
   private volatile ShovelStatus status;
 
@@ -68,8 +57,8 @@ final class Shovel {
     this.config = config;
     this.connector = connector;
     broker = connector.broker();
-    confirms = config.ackMode() == ShovelConfig.AckMode.ON_CONFIRM;
     intake = new ShovelIntake(config, connector);
+    schedule = intake.schedule();
     status = status(ShovelStatus.STARTING, Map.of());
   }
 
@@ -176,51 +165,51 @@ final class Shovel {
       throw e;
     }
     try (AmqpLink link = to.link()) {
-      if (confirms) {
-        link.call(new ConfirmMethod.Select(false), ConfirmMethod.SelectOk.class);
-      }
-      link.waitWhileAlive();
-      target = link;
-      MessageForwarder forwarder = new MessageForwarder(intake::ack, link);
       ShovelRewriter rewriter =
           new ShovelRewriter(config, broker.clusterName(), from, to.uri(), broker.clock());
-      if (intake.pending() > 0) {
-        window = 1;
-        publishBatch(link, forwarder, rewriter, () -> setRunning(from, to.uri()));
-      }
+      ShovelPublisher publisher =
+          new ShovelPublisher(config, link, intake, rewriter, broker.clock());
+      link.waitWhileAlive();
+      target = link;
+      publishDue(publisher);
       intake.subscribe();
       setRunning(from, to.uri());
-      log.info(
-          "A shovel is running name={} vhost={} source={} destination={}",
-          config.name(),
-          config.vhost(),
-          from,
-          to.uri());
-      lastFailure = "";
       while (intake.remaining() > 0) {
         IOException failure = fillBatch();
-        link.poll(0); // Throws if the destination has gone.
-        // A refusal leaves the link open, so that what came before can still be acknowledged.
-        if (failure == null || failure instanceof RefusedException) {
-          publishBatch(link, forwarder, rewriter, () -> {});
+        try {
+          link.poll(0); // Throws if the destination has gone.
+          // A refusal leaves the link open, so that what came before can still be acknowledged.
+          if (failure == null || failure instanceof RefusedException) {
+            publishDue(publisher);
+          }
+        } finally {
+          if (failure != null) {
+            intake.disconnect();
+          }
         }
         if (failure != null) {
-          intake.release();
-          intake.disconnect();
           throw failure;
         }
+        intake.subscribe();
       }
     } finally {
       target = null;
     }
   }
 
-  /** Takes what has arrived, and returns the source's failure, if there was one. */
+  /**
+   * Takes what arrives before a retry is due, and returns the source's failure, if there was one.
+   */
   private @Nullable IOException fillBatch() throws InterruptedIOException {
+    int waitMs = (int) Math.min(IDLE_MS, schedule.retryInMs(broker.clock().monotonicMs()));
     try {
+      if (!intake.hasRoom()) {
+        pause(waitMs);
+        return null;
+      }
       // A lone message goes on at once. A second one suggests that more are on their way.
-      for (int waitMs = IDLE_MS; intake.take(waitMs); ) {
-        waitMs = intake.pending() > 1 ? 1 : 0;
+      while (intake.take(waitMs) && intake.hasRoom()) {
+        waitMs = schedule.readyCount() > 1 ? 1 : 0;
       }
       return null;
     } catch (InterruptedIOException e) {
@@ -230,40 +219,29 @@ final class Shovel {
     }
   }
 
-  private void publishBatch(
-      AmqpLink link, MessageForwarder forwarder, ShovelRewriter rewriter, Runnable onAnswer)
-      throws IOException {
+  /** Offers the batch, after at most one retry, so that retries never keep it from the source. */
+  private void publishDue(ShovelPublisher publisher) throws IOException {
     setPublishing(true);
     try {
-      for (int nacks = 0; intake.pending() > 0; ) {
-        long tag = 0;
-        for (Delivery message : intake.first(window)) {
-          tag = message.method().deliveryTag();
-          BasicMethod.Publish route = rewriter.route(message.method());
-          if (confirms) {
-            forwarder.forward(tag, route, rewriter.rewrite(message.content()));
-          } else {
-            link.publish(route, rewriter.rewrite(message.content()));
-          }
-        }
-        if (!confirms) {
-          link.flush();
-          intake.ack(tag, true);
-        }
-        rejected = !forwarder.trySettle();
-        onAnswer.run();
-        intake.flush();
-        nacks = rejected ? nacks + 1 : 0;
-        window = rejected ? 1 : (int) Math.min(Integer.MAX_VALUE, 2L * window);
-        if (rejected) {
-          setPublishing(false);
-          pause(AFTER_NACK.delayMs(nacks));
-          setPublishing(true);
-        }
+      List<Long> retry = schedule.nextRetry(broker.clock().monotonicMs());
+      for (List<Long> ids = retry.isEmpty() ? schedule.nextReady() : retry;
+          !ids.isEmpty() && !stopping;
+          ids = schedule.nextReady()) {
+        publisher.offer(ids);
       }
     } finally {
-      intake.flush();
       setPublishing(false);
+    }
+    rejected = schedule.hasRefused();
+    String reason = schedule.stuckReason();
+    stuckReason = reason;
+    if (reason != null && !reason.equals(lastFailure)) {
+      lastFailure = reason;
+      log.warn(
+          "A shovel cannot pass some messages on, and keeps offering them name={} vhost={} reason={}",
+          config.name(),
+          config.vhost(),
+          reason);
     }
   }
 
@@ -283,9 +261,13 @@ final class Shovel {
   }
 
   private void setRunning(AmqpUri from, AmqpUri to) {
-    if (status.state().equals(ShovelStatus.RUNNING)) {
-      return;
-    }
+    log.info(
+        "A shovel is running name={} vhost={} source={} destination={}",
+        config.name(),
+        config.vhost(),
+        from,
+        to);
+    lastFailure = "";
     Map<String, FieldValue> details = new LinkedHashMap<>();
     describe(details, "src", config.source().side(), from);
     describe(details, "dest", config.destination().side(), to);
@@ -328,6 +310,10 @@ final class Shovel {
             .with(
                 "remaining_unacked",
                 unlimited ? noLimit : FieldValue.of(Math.max(0, remaining - pending)));
+    String reason = stuckReason;
+    if (reason != null) {
+      details = details.with("stuck_reason", FieldValue.of(reason));
+    }
     return new ShovelStatus(last.vhost(), last.name(), last.state(), last.changedAtMs(), details);
   }
 }

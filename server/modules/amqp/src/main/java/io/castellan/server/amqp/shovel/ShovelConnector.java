@@ -83,7 +83,8 @@ record ShovelConnector(
     }
   }
 
-  private static void declare(AmqpLink link, ShovelConfig shovel, ShovelConfig.Side side)
+  /** Makes a side's declarations. The link is closed if that fails. */
+  static void declare(AmqpLink link, ShovelConfig shovel, ShovelConfig.Side side)
       throws IOException {
     try {
       for (Method method : side.declarations()) {

@@ -11,16 +11,14 @@ import io.castellan.server.amqp.config.AmqpUri;
 import io.castellan.server.amqp.config.ShovelConfig;
 import io.castellan.server.amqp.message.MemoryPool;
 import java.io.IOException;
-import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shovel's source, and the batch that it has taken from there and not passed on yet. The batch
- * may outlive its link, and no new consumer starts before it is empty. Owned by the shovel's
- * thread; any thread may read the counts.
+ * A shovel's source, and the messages that it has taken from there and not passed on yet. They may
+ * outlive their link. Owned by the shovel's thread; any thread may read the counts.
  */
 final class ShovelIntake {
   private static final int MAX_BATCH = 1000;
@@ -35,9 +33,21 @@ final class ShovelIntake {
   /** Without acknowledgements, what arrives after the last counted message would be lost. */
   private final boolean noAck;
 
-  /** By delivery tag. */
-  private final NavigableMap<Long, Delivery> batch = new TreeMap<>();
+  /** Whether the source delivers a lost consumer's messages to the next one. */
+  private final boolean redelivers;
 
+  /** By id, which is {@link #idBase} plus the delivery tag. The schedule has the same ones. */
+  private final NavigableMap<Long, Delivery> messages = new TreeMap<>();
+
+  private final OfferSchedule schedule = new OfferSchedule();
+
+  /** The messages up to this id came on links that are gone. */
+  private long idBase;
+
+  private long lastId;
+  private long heldBytes;
+
+  /** The size of the messages that were taken since all had been offered. */
   private long batchBytes;
 
   /** Whether messages that were given back may be on their way here again. */
@@ -57,6 +67,13 @@ final class ShovelIntake {
     position = new StreamPosition(source.consumerArguments());
     remaining = Math.max(0, source.deleteAfter());
     noAck = shovel.ackMode() == ShovelConfig.AckMode.NO_ACK && remaining == ShovelConfig.NEVER;
+    boolean temporary =
+        source.side().declarations().stream()
+            .anyMatch(
+                method ->
+                    method instanceof QueueMethod.Declare queue
+                        && (queue.exclusive() || queue.autoDelete() || queue.queue().isEmpty()));
+    redelivers = !temporary && !noAck && !position.isStream();
   }
 
   /** Connects unless the link is still open, and returns its URI. */
@@ -68,17 +85,18 @@ final class ShovelIntake {
     return connected.uri();
   }
 
-  /** Starts to consume, unless it already does. */
+  /** Starts to consume, unless it already does, or would get messages that it still has. */
   void subscribe() throws IOException {
+    if (subscription != null || (redelivers && !messages.isEmpty())) {
+      return;
+    }
     AmqpLink link = link();
     try {
       // A stream's length includes what has been moved.
-      if (subscription == null
-          && source.deleteAfter() == ShovelConfig.QUEUE_LENGTH
-          && !position.hasMoved()) {
+      if (source.deleteAfter() == ShovelConfig.QUEUE_LENGTH && !position.hasMoved()) {
         remaining = link.inspect(source.queue()).messageCount();
       }
-      if (subscription == null && remaining > 0) {
+      if (remaining > 0) {
         int prefetch = source.prefetch() == 0 ? 0 : (int) Math.min(source.prefetch(), remaining);
         long nowMs = connector.broker().clock().wallClockMs();
         subscription =
@@ -91,14 +109,24 @@ final class ShovelIntake {
     }
   }
 
-  /** Adds a message to the batch, if it has room and one arrives in time. */
-  boolean take(int waitMs) throws IOException {
-    if (!batch.isEmpty()
-        && (batch.size() >= Math.min(MAX_BATCH, remaining)
-            || batchBytes >= Math.min(MAX_BATCH_BYTES, memory.limit() / 16)
-            || memory.isContended())) {
-      return false;
+  /** Returns whether another message may be taken now. */
+  boolean hasRoom() {
+    if (subscription == null || messages.isEmpty()) {
+      return subscription != null;
     }
+    long maxBytes = Math.min(MAX_BATCH_BYTES, memory.limit() / 16);
+    int batch = schedule.readyCount();
+    // Refused messages are no part of the batch. They may fill a third of the pool, which leaves
+    // other shovels room for the largest message, and a single one never stops the rest.
+    return messages.size() < remaining
+        && !(schedule.hasRefused() && shovel.destination().isOneQueue())
+        && (batch == 0 || (batch < MAX_BATCH && batchBytes < maxBytes))
+        && (heldBytes < maxBytes || messages.size() == 1 || memory.used() < memory.limit() / 3)
+        && !memory.isContended();
+  }
+
+  /** Takes a message, if one arrives in time. Ask {@link #hasRoom} first. */
+  boolean take(int waitMs) throws IOException {
     Delivery delivery = requireNonNull(subscription).poll(waitMs);
     if (delivery != null
         && delivery.method().deliveryTag() == 1
@@ -108,35 +136,47 @@ final class ShovelIntake {
       return take(waitMs);
     }
     if (delivery != null) {
-      batch.put(delivery.method().deliveryTag(), delivery);
+      lastId = idBase + delivery.method().deliveryTag();
+      batchBytes = size(delivery) + (schedule.readyCount() == 0 ? 0 : batchBytes);
+      messages.put(lastId, delivery);
+      schedule.add(lastId, ShovelRewriter.route(shovel, delivery.method()));
+      if (position.isStream()) {
+        position.pass(delivery);
+      }
       count(size(delivery));
       returned &= delivery.method().redelivered();
     }
     return delivery != null;
   }
 
-  /** Returns the oldest messages of the batch. */
-  List<Delivery> first(int count) {
-    return batch.values().stream().limit(count).toList();
+  OfferSchedule schedule() {
+    return schedule;
+  }
+
+  Delivery get(long id) {
+    return requireNonNull(messages.get(id));
   }
 
   /** Removes what the destination has taken, and acknowledges it if its link is still there. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // One thread writes the counts.
-  void ack(long tag, boolean multiple) {
-    Collection<Delivery> done = batch.subMap(multiple ? 0 : tag, true, tag, true).values();
-    forwarded += done.size();
-    if (subscription != null && !noAck) {
-      link().send(new BasicMethod.Ack(tag, multiple));
+  void ack(List<Long> ids) {
+    long nowMs = connector.broker().clock().monotonicMs();
+    long bytes = 0;
+    for (long id : ids) {
+      bytes += size(requireNonNull(messages.remove(id)));
+      schedule.onConfirmed(id, nowMs);
     }
-    boolean resumes = position.isStream() && batch.headMap(tag).size() < done.size();
-    if (resumes) {
-      done.forEach(position::pass);
+    count(-bytes);
+    List<Long> tags = ids.stream().filter(id -> id > idBase).map(id -> id - idBase).toList();
+    if (!tags.isEmpty() && !noAck) {
+      // Invariant: no acknowledgement covers a message that is still held.
+      link().ack(tags, messages.headMap(ids.get(ids.size() - 1)).isEmpty());
     }
-    // Any other message whose link was lost comes again, and counts then.
-    if ((subscription != null || resumes) && remaining != ShovelConfig.NEVER) {
-      remaining -= done.size();
+    forwarded += ids.size();
+    if (remaining != ShovelConfig.NEVER) {
+      // A message that comes again counts then.
+      remaining -= redelivers ? tags.size() : ids.size();
     }
-    drop(done);
   }
 
   /** Sends the acknowledgements. If that fails, the next {@link #take} says so. */
@@ -155,50 +195,51 @@ final class ShovelIntake {
    * each return counts towards a quorum queue's delivery limit. A stream's are never locked.
    */
   void releaseOnce() {
-    if (!position.isStream()
+    if (redelivers
         && !returned
-        && batch.values().stream().noneMatch(held -> held.method().redelivered())) {
-      returned = !batch.isEmpty();
-      release();
+        && messages.values().stream().noneMatch(held -> held.method().redelivered())) {
+      returned = !messages.isEmpty();
+      disconnect();
     }
   }
 
-  /** Gives the messages back, for other consumers, unless they would not be kept at the source. */
-  void release() {
-    boolean temporary =
-        source.side().declarations().stream()
-            .anyMatch(
-                method ->
-                    method instanceof QueueMethod.Declare queue
-                        && (queue.exclusive() || queue.autoDelete() || queue.queue().isEmpty()));
-    if (!temporary && !noAck) {
-      close();
-    }
-  }
-
+  /**
+   * Closes the link. Invariant: a message is forgotten only if the source will deliver it again.
+   */
   void disconnect() {
     if (connected != null) {
       connected.link().close();
     }
     connected = null;
     subscription = null;
+    idBase = lastId;
+    if (redelivers && messages.values().stream().noneMatch(ShovelIntake::nearsDeliveryLimit)) {
+      forget();
+    }
+  }
+
+  /**
+   * Returns whether a quorum queue has had the message back before. Its limit is not known here.
+   */
+  private static boolean nearsDeliveryLimit(Delivery delivery) {
+    return delivery.method().redelivered() && delivery.headers().get("x-delivery-count") != null;
   }
 
   void close() {
+    forget();
     disconnect();
-    drop(batch.values());
   }
 
-  private void drop(Collection<Delivery> deliveries) {
-    long bytes = deliveries.stream().mapToLong(ShovelIntake::size).sum();
-    deliveries.clear();
-    count(-bytes);
+  private void forget() {
+    messages.clear();
+    schedule.clear();
+    count(-heldBytes);
   }
 
   private void count(long bytes) {
-    batchBytes += bytes;
+    heldBytes += bytes;
     memory.add(bytes);
-    pending = batch.size();
+    pending = messages.size();
   }
 
   private static long size(Delivery delivery) {

@@ -23,17 +23,11 @@ final class ShovelRewriter {
 
   private final ShovelConfig.Destination destination;
   private final Clock clock;
-  private final boolean mandatory;
   private final FieldTable hop;
 
   ShovelRewriter(ShovelConfig shovel, String cluster, AmqpUri from, AmqpUri to, Clock clock) {
     this.destination = shovel.destination();
     this.clock = clock;
-    // An exchange may drop what it cannot route, but a queue that is gone must be declared again.
-    mandatory =
-        shovel.ackMode() == ShovelConfig.AckMode.ON_CONFIRM
-            && "".equals(destination.exchange())
-            && destination.routingKey() != null;
     Map<String, FieldValue> fields = new LinkedHashMap<>();
     String prefix = destination.side().local() ? "x-opt-" : "";
     fields.put(prefix + "shovelled-by", FieldValue.of(cluster));
@@ -51,7 +45,11 @@ final class ShovelRewriter {
     hop = FieldTable.of(fields);
   }
 
-  BasicMethod.Publish route(BasicMethod.Deliver delivery) {
+  static BasicMethod.Publish route(ShovelConfig shovel, BasicMethod.Deliver delivery) {
+    ShovelConfig.Destination destination = shovel.destination();
+    // An exchange may drop what it cannot route, but a queue that is gone must be declared again.
+    boolean mandatory =
+        shovel.ackMode() == ShovelConfig.AckMode.ON_CONFIRM && destination.isOneQueue();
     return new BasicMethod.Publish(
         requireNonNullElse(destination.exchange(), delivery.exchange()),
         requireNonNullElse(destination.routingKey(), delivery.routingKey()),

@@ -2,7 +2,6 @@ package io.castellan.server.amqp.shovel;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.client.Subscription.Delivery;
@@ -65,7 +64,7 @@ final class StreamPosition {
 
   /** Takes the offsets from a consumer's first delivery, or returns false if it is a message. */
   boolean takeAnnouncement(Delivery delivery) {
-    FieldTable headers = headers(delivery);
+    FieldTable headers = delivery.headers();
     FieldTable offsets =
         requireNonNullElse(headers.get(PARTITION_OFFSETS), FieldValue.VOID).asTable();
     if (!isStream() || offsets == null || headers.get(OFFSET) != null) {
@@ -76,9 +75,9 @@ final class StreamPosition {
     return true;
   }
 
-  /** Moves behind the message, after all earlier ones have been passed on. */
+  /** Moves behind a message, which the shovel must then keep until it has passed it on. */
   void pass(Delivery delivery) {
-    FieldTable headers = headers(delivery);
+    FieldTable headers = delivery.headers();
     Long offset = requireNonNullElse(headers.get(OFFSET), FieldValue.VOID).asLong();
     Long partition = requireNonNullElse(headers.get(PARTITION), FieldValue.VOID).asLong();
     if (offset == null) {
@@ -90,10 +89,5 @@ final class StreamPosition {
     } else {
       partitions.put(requireNonNullElse(partition, 0L).toString(), FieldValue.of(offset + 1));
     }
-  }
-
-  private static FieldTable headers(Delivery delivery) {
-    return requireNonNullElse(
-        BasicProperties.parse(delivery.content().properties()).headers(), FieldTable.EMPTY);
   }
 }

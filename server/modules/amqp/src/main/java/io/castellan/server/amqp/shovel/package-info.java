@@ -5,7 +5,8 @@
  *
  * <p>RabbitMQ's shovel returns its messages to the source after every failure. A quorum queue drops
  * a message that has been returned 20 times, so here a shovel keeps what its destination refuses,
- * and offers it again. It consumes only once the destination has accepted its login.
+ * and offers it again while messages for other queues pass. It consumes only once the destination
+ * has accepted its login.
  *
  * <p>A dynamic shovel is a runtime parameter. The node that runs it is recorded in the definitions
  * too ({@link io.castellan.server.amqp.shovel.ShovelClaims}). If two nodes run one for a moment,
