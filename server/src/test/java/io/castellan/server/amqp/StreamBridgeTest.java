@@ -14,6 +14,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -31,6 +32,7 @@ import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.MessageMemory;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -324,6 +327,40 @@ class StreamBridgeTest {
     Await.strictly("the link to go", () -> broker().definitions().topicLink(id) == null);
     assertEquals(3, broker().cluster().partitions("theirs").size());
     assertEquals(config, config("theirs"));
+  }
+
+  @Test
+  void idleReadersSendNoRequestsAndStillFindANewPartition() throws Exception {
+    declare("idle", STREAM);
+    declare("idle.fed", Map.of("x-kafka-topic", "idle"));
+    var inboxes = List.of(consume(channel, "idle", FIRST), consume(channel, "idle.fed", Map.of()));
+    publish(channel, "idle", List.of("first"));
+    for (BlockingQueue<Delivery> inbox : inboxes) {
+      assertEquals(List.of("first"), take(inbox, 1));
+    }
+    Await.strictly(
+        "a second without a fetch",
+        () -> {
+          String before = fetchCount("idle");
+          // Sleep to let the readers fetch, if they do.
+          TimeUnit.SECONDS.sleep(1);
+          return before.equals(fetchCount("idle"));
+        });
+
+    admin.createPartitions(Map.of("idle", NewPartitions.increaseTo(2))).all().get();
+    producer.send(new ProducerRecord<>("idle", 1, null, "second")).get();
+    for (BlockingQueue<Delivery> inbox : inboxes) {
+      assertNotNull(inbox.poll(20, TimeUnit.SECONDS), "It waited for the end of its fetch");
+    }
+  }
+
+  private String fetchCount(String topic) {
+    return PrometheusExposition.scrape(List.of(cluster.broker(0).metrics()))
+        .text()
+        .lines()
+        .filter(line -> line.matches(".*totalfetchrequests.*topic=\"" + topic + "\".*"))
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test

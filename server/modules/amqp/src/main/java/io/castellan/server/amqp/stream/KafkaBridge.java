@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,6 +49,7 @@ public final class KafkaBridge implements TopicBridge {
   private final ReadAheadBudget readAhead;
   private final List<StreamClient> clients = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Background> background = new CompletableFuture<>();
+  private final AtomicBoolean metadataChanged;
 
   public KafkaBridge(AmqpBroker broker) {
     this.broker = broker;
@@ -55,6 +57,10 @@ public final class KafkaBridge implements TopicBridge {
     this.links = new TopicLinks(broker, rights);
     this.counts = new StreamCounts(broker);
     this.readAhead = new ReadAheadBudget(broker.budget().budget().limit() / 8);
+    // The cluster outlives an application that is stopped, so its listener must not hold this.
+    AtomicBoolean changed = new AtomicBoolean();
+    broker.cluster().onChange(() -> changed.set(true));
+    this.metadataChanged = changed;
     broker.catalog().listen(rights::onChange);
     broker.catalog().listen(this::onChange);
   }
@@ -185,6 +191,10 @@ public final class KafkaBridge implements TopicBridge {
       }
       timer = null;
       schedule(broker.clock().monotonicMs() < hurryUntilMs ? DELETION_POLL_MS : TICK_MS);
+      if (metadataChanged.getAndSet(false)) {
+        clients.forEach(client -> client.worker.loop().execute(client::onMetadataChanged));
+        feeds.values().forEach(TopicFeed::onMetadataChanged);
+      }
       clients.forEach(client -> client.worker.loop().execute(client::tick));
       counts.removeDeleted();
       keeper.run();

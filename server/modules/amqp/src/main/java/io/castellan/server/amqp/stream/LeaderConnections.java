@@ -1,5 +1,6 @@
 package io.castellan.server.amqp.stream;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.castellan.amqp.protocol.AmqpException;
@@ -10,10 +11,13 @@ import io.castellan.server.amqp.catalog.InternalTopic;
 import io.castellan.server.kafkaclient.BrokerPool;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Found;
 import io.castellan.server.kafkaclient.TopicCalls.Lookup;
 import io.castellan.server.logs.LogCluster;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -25,9 +29,13 @@ final class LeaderConnections implements AutoCloseable {
   /** How long a lookup is retried. */
   private static final int TIMEOUT_MS = 20_000;
 
+  /** What the lookups of one request share. It may name a partition only once. */
+  private record Batch(int leader, long timestamp) {}
+
   final BrokerWorker worker;
   final LogCluster cluster;
   private final BrokerPool clients;
+  private final Map<Batch, Map<Lookup, CompletableFuture<Found>>> unsent = new HashMap<>();
   private boolean closed;
 
   LeaderConnections(BrokerWorker worker) {
@@ -73,6 +81,11 @@ final class LeaderConnections implements AutoCloseable {
     clients.retain(cluster.liveBrokers());
   }
 
+  /** Fails all calls in flight. The next call connects again. */
+  void disconnect() {
+    clients.close();
+  }
+
   /** Returns {@link #offset} for each partition of a topic. */
   CompletableFuture<long[]> offsets(String topic, int partitions, long timestamp) {
     long[] offsets = new long[partitions];
@@ -100,9 +113,7 @@ final class LeaderConnections implements AutoCloseable {
       long timestamp,
       long deadlineMs,
       CompletableFuture<Long> result) {
-    var call =
-        TopicCalls.listOffsets(List.of(new Lookup(topic, partition, timestamp)), true, TIMEOUT_MS);
-    send(leader(topic, partition), call.map(found -> found.get(0)))
+    ask(new Lookup(topic, partition, timestamp))
         .whenComplete(
             (found, failure) -> {
               ErrorCode error = failure == null ? found.error() : ErrorCode.LEADER_NOT_AVAILABLE;
@@ -121,6 +132,32 @@ final class LeaderConnections implements AutoCloseable {
                         ReplyCode.INTERNAL_ERROR, "cannot read topic '" + topic + "': " + error));
               }
             });
+  }
+
+  /**
+   * Joins the lookups of one turn of the loop, because the statistics ask for all streams at once.
+   */
+  private CompletableFuture<Found> ask(Lookup lookup) {
+    Batch batch = new Batch(leader(lookup.topic(), lookup.partition()), lookup.timestamp());
+    if (!unsent.containsKey(batch)) {
+      worker.loop().execute(() -> flush(batch));
+    }
+    return unsent
+        .computeIfAbsent(batch, first -> new HashMap<>())
+        .computeIfAbsent(lookup, first -> new CompletableFuture<>());
+  }
+
+  private void flush(Batch batch) {
+    Map<Lookup, CompletableFuture<Found>> asked = requireNonNull(unsent.remove(batch));
+    send(batch.leader, TopicCalls.listOffsets(List.copyOf(asked.keySet()), true, TIMEOUT_MS))
+        .thenAccept(
+            answers -> {
+              for (Found found : answers) {
+                Lookup lookup = new Lookup(found.topic(), found.partition(), batch.timestamp);
+                requireNonNull(asked.remove(lookup)).complete(found);
+              }
+            })
+        .whenComplete((unused, failure) -> asked.values().forEach(rest -> rest.cancel(false)));
   }
 
   long nowMs() {

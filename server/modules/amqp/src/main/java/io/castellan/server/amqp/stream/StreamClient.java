@@ -196,6 +196,11 @@ final class StreamClient implements QueueClient {
         .thenCompose(ends -> new Peek(queue, link.topic(), ends, offset, count, permit).start());
   }
 
+  void onMetadataChanged() {
+    consumers.forEach(StreamConsumer::onMetadataChanged);
+    peeks.forEach(peek -> peek.reader.onMetadataChanged());
+  }
+
   /** Called periodically, and when a stream is deleted. */
   void tick() {
     produces.dropDead();

@@ -190,6 +190,10 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
     throw new IllegalStateException("A stream has no global prefetch limit");
   }
 
+  void onMetadataChanged() {
+    reader.onMetadataChanged();
+  }
+
   /** Called periodically, and when a stream is deleted. Returns whether the consumer has ended. */
   boolean tick() {
     if (!cancelled && worker.broker().definitions().isDeleted(queue.id())) {
@@ -197,7 +201,7 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
       receiver.onCancelled();
     } else if (!cancelled && reader.isStuck()) {
       receiver.onFailure(new AmqpException(ReplyCode.PRECONDITION_FAILED, TopicReader.TOO_LARGE));
-    } else if (!cancelled) {
+    } else if (!cancelled && !reader.isWaiting()) {
       reader.tick();
     }
     return cancelled;

@@ -170,6 +170,10 @@ final class TopicFeed implements AutoCloseable {
             TimeUnit.MILLISECONDS);
   }
 
+  void onMetadataChanged() {
+    reader.onMetadataChanged();
+  }
+
   /** Called periodically. */
   void tick() {
     reader.tick();

@@ -75,7 +75,7 @@ final class TopicKeeper {
     // A missing queue is not enough to delete a topic, because its definition may have been lost.
     if (broker.definitions().isDeleted(link.queueId())) {
       remove(link);
-    } else if (queue != null && owns(cluster, link) && !configured.contains(link.queueId())) {
+    } else if (queue != null && !configured.contains(link.queueId()) && owns(cluster, link)) {
       configure(link, queue);
     }
   }

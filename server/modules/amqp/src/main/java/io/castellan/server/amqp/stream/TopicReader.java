@@ -1,5 +1,7 @@
 package io.castellan.server.amqp.stream;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
@@ -20,6 +22,7 @@ import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,7 +47,11 @@ final class TopicReader implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(TopicReader.class);
 
   private static final int FETCH_BYTES = 256 * 1024;
-  private static final int WAIT_MS = 500;
+
+  /**
+   * An idle reader costs one request in this time. It is below the connection's request timeout.
+   */
+  private static final int WAIT_MS = 30_000;
 
   /** A response has a whole batch, whatever its size. A larger one than this needs a lease. */
   private static final int UNLEASED_BYTES = 2 * FETCH_BYTES;
@@ -68,6 +75,9 @@ final class TopicReader implements AutoCloseable {
   /** The partitions of the one fetch that each broker may have in flight. */
   private final Map<Integer, List<Integer>> fetching = new HashMap<>();
 
+  /** The number of partitions in {@link #fetching}. */
+  private int inFlight;
+
   /** The partitions that wait to be tried again. */
   private final Set<Integer> delayed = new HashSet<>();
 
@@ -76,6 +86,9 @@ final class TopicReader implements AutoCloseable {
 
   /** The brokers whose last response was large. */
   private final Set<Integer> large = new HashSet<>();
+
+  /** The leader of each partition, as the fetches in flight assume it. */
+  private List<Integer> leaderIds = List.of();
 
   private boolean stuck;
 
@@ -175,10 +188,10 @@ final class TopicReader implements AutoCloseable {
   }
 
   private void fetch() {
-    List<Placement> placements = broker.cluster().partitions(topic);
     String currentId = broker.cluster().topicId(topic);
+    followLeaders(currentId);
     if (closed
-        || placements.isEmpty()
+        || leaderIds.isEmpty()
         || !permit.getAsBoolean()
         || !broker.memory().hasOutboundRoom()) {
       return;
@@ -191,29 +204,42 @@ final class TopicReader implements AutoCloseable {
       }
       topicId = currentId;
     }
-    positions = Arrays.copyOf(positions, Math.max(positions.length, placements.size()));
+    positions = Arrays.copyOf(positions, Math.max(positions.length, leaderIds.size()));
     // A partition is in at most one fetch, even when its leader changes, so its records stay in
     // order.
     Set<Integer> busy = new HashSet<>(delayed);
     fetching.values().forEach(busy::addAll);
     Map<Integer, List<Integer>> byLeader = new HashMap<>();
     // A response has a size limit, so the partitions take turns to be first.
-    rotation = (rotation + 1) % placements.size();
-    for (int i = 0; i < placements.size(); i++) {
-      int partition = (i + rotation) % placements.size();
-      int leader = placements.get(partition).leader();
+    rotation = (rotation + 1) % leaderIds.size();
+    for (int i = 0; i < leaderIds.size(); i++) {
+      int partition = (i + rotation) % leaderIds.size();
+      int leader = leaderIds.get(partition);
       if (!fetching.containsKey(leader) && !busy.contains(partition)) {
         byLeader.computeIfAbsent(leader, id -> new ArrayList<>()).add(partition);
+        inFlight++;
       }
     }
     fetching.putAll(byLeader);
     byLeader.forEach(this::fetchFrom);
   }
 
+  /** Fails the fetches that wait if a partition is new or has moved. They are then made anew. */
+  private void followLeaders(String currentId) {
+    List<Integer> current =
+        broker.cluster().partitions(topic).stream().map(Placement::leader).toList();
+    if (!current.equals(leaderIds) || !currentId.equals(topicId)) {
+      leaderIds = current;
+      leaders.disconnect();
+    }
+  }
+
   private void fetchFrom(int leader, List<Integer> partitions) {
     if (!large.remove(leader)) {
-      // A delayed partition can only join the next fetch.
-      int waitMs = delayed.isEmpty() ? WAIT_MS : (int) LeaderConnections.RETRY_MS;
+      // Invariant: a fetch waits for long only if it has all of its leader's partitions, because
+      // another can only join the next one.
+      boolean complete = partitions.size() == Collections.frequency(leaderIds, leader);
+      int waitMs = complete ? WAIT_MS : (int) LeaderConnections.RETRY_MS;
       leaders
           .send(leader, call(partitions, waitMs))
           .whenComplete(
@@ -241,7 +267,7 @@ final class TopicReader implements AutoCloseable {
               try {
                 stuck = isTooLarge(failure);
                 if (stuck) {
-                  fetching.remove(leader);
+                  endFetch(leader);
                   partitions.forEach(partition -> stall(partition, TOO_LARGE));
                   return;
                 } else if (result != null
@@ -276,8 +302,14 @@ final class TopicReader implements AutoCloseable {
         .map(all -> all.stream().map(data -> new FetchedRecords(data, maxRecordBytes)).toList());
   }
 
+  private List<Integer> endFetch(int leader) {
+    List<Integer> partitions = requireNonNull(fetching.remove(leader));
+    inFlight -= partitions.size();
+    return partitions;
+  }
+
   private void onFetched(int leader, @Nullable List<FetchedRecords> result) {
-    List<Integer> partitions = fetching.remove(leader);
+    List<Integer> partitions = endFetch(leader);
     if (closed) {
       return;
     } else if (result == null || result.isEmpty() || !permit.getAsBoolean()) {
@@ -346,10 +378,24 @@ final class TopicReader implements AutoCloseable {
     }
   }
 
-  /** Called periodically. It also finds new partitions, and room that others have freed. */
-  void tick() {
+  /** Must be called after the cluster's metadata has changed. */
+  void onMetadataChanged() {
     leaders.dropDead();
     leased.dropDead();
+    followLeaders(broker.cluster().topicId(topic));
+  }
+
+  /**
+   * Returns whether every partition is in a fetch, whose end calls back. It then needs no ticks.
+   */
+  boolean isWaiting() {
+    return inFlight > 0 && inFlight == leaderIds.size();
+  }
+
+  /**
+   * Called periodically. It finds the room that others have freed, and a permit that has returned.
+   */
+  void tick() {
     if (leaders.nowMs() - polledMs > IDLE_MS) {
       releaseAll();
     }
