@@ -32,7 +32,7 @@
                   <td>@template.amqp.state(shovel.state())</td>
                   @if(shovel.reason().isEmpty())
                     <td class="wrap">@template.amqp.shovelEnd(shovel.source())</td>
-                    <td class="wrap">@template.amqp.shovelEnd(shovel.destination())</td>
+                    <td class="wrap">@template.amqp.shovelEnd(shovel.destination())@if(!shovel.stuckReason().isEmpty())<div class="muted">Stuck: ${shovel.stuckReason()}</div>@endif</td>
                     <td class="numeric">${number(shovel.forwarded())}</td>
                     <td class="numeric">${number(shovel.pending())}</td>
                     <td class="numeric">${number(shovel.remaining())}</td>

@@ -219,6 +219,7 @@ class AmqpRoutesTest {
         .get("/amqp/shovels")
         .expect(200)
         .expectText("Shovels are not enabled");
+    assertEquals(0, admin.api("/amqp/overview").get("notChecked").size());
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.castellan.server.console.client.ManagementClient;
 import io.castellan.server.console.common.AmqpName;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.health.AmqpHealth;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
@@ -29,6 +30,7 @@ public final class ShovelPageRoutes {
       String node,
       @OpenApiDescription("starting, running, flow, blocked or terminated") String state,
       @OpenApiDescription("Why it is terminated") String reason,
+      @OpenApiDescription("Why it runs but cannot pass some messages on") String stuckReason,
       ShovelEnd source,
       ShovelEnd destination,
       @Nullable Long forwarded,
@@ -42,6 +44,7 @@ public final class ShovelPageRoutes {
           shovel.text("node"),
           flow.isEmpty() ? shovel.text("state") : flow,
           shovel.text("reason"),
+          AmqpHealth.stuckReason(shovel),
           ShovelEnd.of(shovel, "src_"),
           ShovelEnd.of(shovel, "dest_"),
           shovel.number("forwarded"),

@@ -4,6 +4,8 @@ import static io.castellan.server.console.health.ClusterProblemKind.AMQP_ALARM;
 import static io.castellan.server.console.health.ClusterProblemKind.AMQP_NODE_DOWN;
 import static io.castellan.server.console.health.ClusterProblemKind.AMQP_UNREACHABLE;
 import static io.castellan.server.console.health.ClusterProblemKind.QUEUES_UNAVAILABLE;
+import static io.castellan.server.console.health.ClusterProblemKind.SHOVELS_STUCK;
+import static io.castellan.server.console.health.ClusterProblemKind.SHOVELS_TERMINATED;
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
@@ -12,6 +14,7 @@ import io.castellan.server.console.client.ManagementClient;
 import io.castellan.server.console.common.AmqpLoginException;
 import io.castellan.server.console.common.AmqpName;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.health.ClusterProblem.Link;
 import io.castellan.server.console.health.ClusterProblem.Severity;
 import java.util.ArrayList;
@@ -36,7 +39,9 @@ public record AmqpHealth(
           AMQP_UNREACHABLE,
           AMQP_NODE_DOWN,
           AMQP_ALARM,
-          QUEUES_UNAVAILABLE);
+          QUEUES_UNAVAILABLE,
+          SHOVELS_TERMINATED,
+          SHOVELS_STUCK);
 
   private static final Set<String> UNAVAILABLE_STATES =
       Set.of("down", "crashed", "stopped", "minority");
@@ -90,6 +95,10 @@ public record AmqpHealth(
       nodes.addAll(fetchNodes(client, skipped));
       nodes.forEach(node -> checkNode(node, problems));
       checkQueues(client, problems);
+      // The shovels' status needs the same tag as the nodes.
+      if (skipped.isEmpty()) {
+        checkShovels(fetchShovels(client, skipped), problems);
+      }
     } catch (AmqpLoginException e) {
       throw e;
     } catch (ConsoleException e) {
@@ -114,10 +123,12 @@ public record AmqpHealth(
       }
       skipped.add(
           new SkippedHealthCheck(
-              "AMQP nodes, alarms and other vhosts",
+              "AMQP nodes, alarms, shovels and other vhosts",
               "This needs the tag monitoring or administrator.",
               AMQP_NODE_DOWN,
-              AMQP_ALARM));
+              AMQP_ALARM,
+              SHOVELS_TERMINATED,
+              SHOVELS_STUCK));
       return List.of();
     }
   }
@@ -158,6 +169,73 @@ public record AmqpHealth(
       ClusterProblemKind kind, String subject, String summary, String impact, String remedy) {
     Severity severity = kind == AMQP_NODE_DOWN ? Severity.WARNING : Severity.CRITICAL;
     return new ClusterProblem(kind, subject, severity, summary, impact, remedy, null, List.of(), 0);
+  }
+
+  private static List<ApiValue> fetchShovels(
+      ManagementClient client, List<SkippedHealthCheck> skipped) {
+    try {
+      return client.get("/shovels").stream().toList();
+    } catch (ConsoleException e) {
+      // A server without the plug-in has no such route.
+      if (e.status() != 404) {
+        skipped.add(
+            new SkippedHealthCheck("Shovels", e.getMessage(), SHOVELS_TERMINATED, SHOVELS_STUCK));
+      }
+      return List.of();
+    }
+  }
+
+  private static void checkShovels(List<ApiValue> shovels, List<ClusterProblem> problems) {
+    List<ApiValue> terminated =
+        shovels.stream().filter(shovel -> shovel.text("state").equals("terminated")).toList();
+    if (!terminated.isEmpty()) {
+      problems.add(
+          shovelProblem(
+              SHOVELS_TERMINATED,
+              terminated,
+              "terminated",
+              terminated.get(0).text("reason"),
+              "Remove the cause. If the shovel does not reconnect by itself, restart it."));
+    }
+    List<ApiValue> stuck =
+        shovels.stream().filter(shovel -> !stuckReason(shovel).isEmpty()).toList();
+    if (!stuck.isEmpty()) {
+      problems.add(
+          shovelProblem(
+              SHOVELS_STUCK,
+              stuck,
+              "stuck",
+              stuckReason(stuck.get(0)),
+              "Remove the cause at the destination. The shovel then goes on by itself."));
+    }
+  }
+
+  /** Returns why a running shovel cannot pass messages on, or "". Mere {@code flow} is normal. */
+  public static String stuckReason(ApiValue shovel) {
+    return shovel.text("blocked_status").equals("blocked")
+        ? "the destination has a memory or disk alarm"
+        : shovel.text("stuck_reason");
+  }
+
+  private static ClusterProblem shovelProblem(
+      ClusterProblemKind kind, List<ApiValue> shovels, String state, String reason, String remedy) {
+    List<Link> links =
+        shovels.stream()
+            .limit(MAX_LINKS)
+            .map(shovel -> shovel.text("name"))
+            .map(name -> new Link(name, UrlBuilder.withParameter("/amqp/shovels", "search", name)))
+            .toList();
+    String first = "Shovel " + links.get(0).name();
+    return new ClusterProblem(
+        kind,
+        "",
+        Severity.WARNING,
+        (shovels.size() == 1 ? first + " is " : count(shovels.size(), "shovel") + " are ") + state,
+        "Messages do not reach their destination. " + first + " reports: " + reason + ".",
+        remedy,
+        null,
+        links,
+        shovels.size() - links.size());
   }
 
   private static void checkQueues(ManagementClient client, List<ClusterProblem> problems) {

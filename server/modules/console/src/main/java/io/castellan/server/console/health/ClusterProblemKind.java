@@ -25,7 +25,9 @@ public enum ClusterProblemKind {
   AMQP_UNREACHABLE("AMQP unreachable"),
   AMQP_NODE_DOWN("AMQP node down"),
   AMQP_ALARM("Memory or disk alarm"),
-  QUEUES_UNAVAILABLE("Unavailable queues");
+  QUEUES_UNAVAILABLE("Unavailable queues"),
+  SHOVELS_TERMINATED("Terminated shovels"),
+  SHOVELS_STUCK("Stuck shovels");
 
   private final String label;
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.console.client.ManagementClient;
 import io.castellan.server.console.common.ConsoleException;
@@ -45,6 +46,29 @@ class AmqpResponsesTest {
     assertEquals(
         new ClusterProblem.Link("a&b", "/amqp/queues/details?vhost=%2F&name=a%26b"),
         overview.problems().get(2).affected().get(0));
+  }
+
+  @Test
+  void terminatedAndStuckShovelsAreProblems() {
+    String shovels =
+        """
+        [{"name": "busy", "state": "running", "blocked_status": "flow"},
+         {"name": "new", "state": "starting"},
+         {"name": "a&b", "state": "terminated", "reason": "no exchange 'x'"},
+         {"name": "full", "state": "running", "blocked_status": "flow", "stuck_reason": "no room"},
+         {"name": "alarm", "state": "running", "blocked_status": "blocked"}]""";
+
+    AmqpOverview overview =
+        AmqpOverview.fetch(
+            api(Map.of("/nodes", "[]", "/queues", "[]", "/overview", "{}", "/shovels", shovels)));
+
+    assertEquals(ClusterOverview.Status.WARNING, overview.status());
+    assertEquals(
+        List.of("Shovel a&b is terminated", "2 shovels are stuck"),
+        overview.problems().stream().map(ClusterProblem::summary).toList());
+    ClusterProblem terminated = overview.problems().get(0);
+    assertTrue(terminated.impact().endsWith("reports: no exchange 'x'."));
+    assertEquals("/amqp/shovels?search=a%26b", terminated.affected().get(0).path());
   }
 
   @Test
