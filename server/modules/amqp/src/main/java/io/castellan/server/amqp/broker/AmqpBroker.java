@@ -105,6 +105,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   private volatile int channelMax;
   private volatile SizeLimit sizeLimit;
   private volatile boolean anyDiskLow;
+  private volatile boolean shardsLed;
   private volatile boolean closed;
   private int ticks;
 
@@ -266,6 +267,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
       membership.tick();
       onMembersChanged();
     }
+    shardsLed = members.areShardsLed();
     shards.tick();
     checkRelays();
     control.schedule(TICK_MS, this::tick);
@@ -455,6 +457,11 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
     if (total / CHECK_BYTES != (total - bytes) / CHECK_BYTES) {
       checkAlarms();
     }
+  }
+
+  @Override
+  public boolean areShardsLed() {
+    return shardsLed;
   }
 
   @Override

@@ -55,7 +55,7 @@ final class DeadLetterRouter {
     ExchangeRouter.Table table =
         exchange == null ? null : broker.router().table(from.vhost(), exchange);
     if (table == null) {
-      whenDone.accept(exchange == null ? Result.STORED : Result.REFUSED);
+      whenDone.accept(exchange == null ? Result.STORED : Result.UNROUTABLE);
       return;
     }
     message =
@@ -92,6 +92,9 @@ final class DeadLetterRouter {
       deadLetter.deferring().set(true);
       whenDone.accept(Result.DEFERRED);
       return;
+    } else if (queues.isEmpty()) {
+      whenDone.accept(Result.UNROUTABLE);
+      return;
     }
     Confirm all = new Confirm(ok -> whenDone.accept(ok ? Result.STORED : Result.REFUSED));
     for (List<Queue> together : targets.values()) {
@@ -103,8 +106,7 @@ final class DeadLetterRouter {
         enqueue(together, message, deadLetter.storedIn(), nowMs, all);
       }
     }
-    // No route counts as a refusal, so that at-least-once dead-lettering keeps the message.
-    all.done(!queues.isEmpty());
+    all.done(true);
   }
 
   private boolean isStalled(Target target, long nowMs) {

@@ -63,7 +63,10 @@ public final class MemberTracker {
 
   private static final PeerService<Beat, Boolean> BEAT =
       PeerService.of("beat", Beat.class, Boolean.class);
-  private static final long OVERDUE_MS = 3000;
+
+  /** How long a node's silence goes unnoticed. */
+  public static final long OVERDUE_MS = 3000;
+
   private static final long TIMEOUT_MS = 10_000;
   private static final long SCAN_MS = 2000;
 
@@ -311,6 +314,22 @@ public final class MemberTracker {
                     || isRunning(id)
                     || (use(id) == KafkaUse.USED && !cluster.registration(id).cordoned()))
         .toList();
+  }
+
+  /**
+   * Returns whether the leaders of all durable queues are warm, and none of their beats is overdue.
+   */
+  public boolean areShardsLed() {
+    return Stream.of(InternalTopic.CLASSIC, InternalTopic.QUORUM)
+        .flatMap(topic -> cluster.partitions(topic.topic()).stream())
+        .allMatch(
+            partition -> {
+              Heard last = heard.get(partition.leader());
+              return last != null
+                  && last.beat.running
+                  && last.beat.warm
+                  && clock.monotonicMs() - last.atMs < OVERDUE_MS;
+            });
   }
 
   /** Returns whether this node is cut off from more than half of the members. */

@@ -37,6 +37,12 @@ public record QueueSettings(
   }
 
   public static QueueSettings unlimited(QueueType type) {
+    return forwarding(type, null, null, false);
+  }
+
+  /** Returns the settings of a queue that only sends its dead letters on. */
+  public static QueueSettings forwarding(
+      QueueType type, @Nullable String exchange, @Nullable String key, boolean atLeastOnce) {
     return new QueueSettings(
         type,
         false,
@@ -45,9 +51,9 @@ public record QueueSettings(
         NONE,
         NONE,
         Overflow.DROP_HEAD,
-        null,
-        null,
-        false,
+        exchange,
+        key,
+        atLeastOnce,
         0,
         false,
         NONE,

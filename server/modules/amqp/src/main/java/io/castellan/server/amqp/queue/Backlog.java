@@ -150,6 +150,11 @@ public final class Backlog {
     return 100L * (returned.size() + requeued.size());
   }
 
+  /** Returns the latest time at which a message expires, or 0. Visits every message. */
+  long lastExpiryMs() {
+    return index.lastExpiryMs();
+  }
+
   public long count() {
     return index.count();
   }
@@ -158,7 +163,7 @@ public final class Backlog {
     return index.bytes();
   }
 
-  long deadCount() {
+  public long deadCount() {
     return deadCount;
   }
 

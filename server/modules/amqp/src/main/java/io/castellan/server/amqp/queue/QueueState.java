@@ -4,6 +4,7 @@ import static io.castellan.server.amqp.queue.MessageIndex.NEVER;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.amqp.definition.Arguments;
+import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueSettings.Overflow;
 import io.castellan.server.amqp.definition.QueueType;
@@ -11,9 +12,7 @@ import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.Event.Status;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
-import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,11 +24,17 @@ import org.jspecify.annotations.Nullable;
  * A queue on its owner. A message is ready, held by a session, or on its way to an exchange as a
  * dead letter; it is removed only when it is settled or that exchange's queues have it.
  *
+ * <p>Invariant: a message leaves only by an ack, a purge, a death without a dead letter exchange,
+ * {@link #onForwarded}, or the {@linkplain #end end} of a queue in which it was not yet due.
+ *
  * <p>The owner calls {@link #advance} after every change, and at {@link #deadlineMs}.
  */
 public final class QueueState {
   /** How long deliveries pause for sessions that may reconnect and claim what they hold. */
   public static final long CLAIM_MS = 400;
+
+  /** How long a new owner holds deliveries back for a session whose node is running but slow. */
+  public static final long MAX_CLAIM_MS = 10_000;
 
   /** How long a consumer whose node has fallen silent still keeps its queue from being deleted. */
   static final long SILENCE_MS = 30_000;
@@ -57,7 +62,7 @@ public final class QueueState {
   /** How many messages one call drops before the lane's other queues get their turn. */
   private static final int MAX_DROPS = 8192;
 
-  private static final int QUEUE_BYTES = 1200;
+  private static final int QUEUE_BYTES = 1500;
   private static final int HELD_BYTES = 96;
 
   /** What a queue needs of its owner. */
@@ -66,26 +71,40 @@ public final class QueueState {
     boolean takesDeadLetter(QueueState queue);
 
     /**
-     * Republishes a message, and then calls {@link #onForwarded}.
-     *
-     * @param death null for a delayed message that is due
+     * Republishes a dead letter, or a delayed message that is due, and then calls {@link
+     * #onForwarded}.
      */
-    void forward(QueueState queue, Entry message, @Nullable DeathReason death);
+    void forward(QueueState queue, Entry message);
 
     /** Counts a message that has died, with or without a dead letter exchange. */
     void countDeath(QueueSettings settings, DeathReason death);
 
-    /** Deletes the definition of a queue that has closed. */
-    void delete(long queue);
+    /** Stores that a queue has ended, and then deletes its definition. */
+    void delete(QueueState queue);
+
+    /**
+     * Returns for how long the owner has been unable to serve so far.
+     *
+     * @param anywhere whether to add the time in which other queues had no owner
+     */
+    long downtimeMs(boolean anywhere);
+  }
+
+  private enum Phase {
+    OPEN,
+    /**
+     * It has ended for its clients, and holds nothing but dead letters, which it still forwards.
+     */
+    DRAINING,
+    STOPPED
   }
 
   /** Who holds a message. The consumer is null after a get. */
   private record Holder(QueueSession client, @Nullable QueueConsumer consumer) {}
 
-  private record DeadLetter(long id, @Nullable DeathReason death) {}
-
   private record Due(long atMs, long id) {}
 
+  private final Queue definition;
   private final long id;
   private final Backlog backlog;
   private final Owner owner;
@@ -98,20 +117,30 @@ public final class QueueState {
    */
   private final Map<Long, Holder> held = new HashMap<>();
 
-  private final Deque<DeadLetter> deadLetters = new ArrayDeque<>(0);
+  /**
+   * The messages that wait to be forwarded, in the order of their deaths. Invariant: each dead
+   * letter of the backlog is either here, or with the owner until {@link #onForwarded} or {@link
+   * #onDeferred}.
+   */
+  private final IdRuns deadLetters = new IdRuns();
+
   private final PriorityQueue<Due> delayed =
       new PriorityQueue<>(1, Comparator.comparingLong(Due::atMs).thenComparingLong(Due::id));
   private QueueSettings settings;
+  private @Nullable QueueExpiry expiry;
+  private Phase phase = Phase.OPEN;
   private int maxDeadLetters = MAX_WAITING_DEAD_LETTERS;
   private boolean hadConsumer;
-  private boolean closed;
   private boolean waitsForDeadLetters;
   private boolean hasMoreToDrop;
   private boolean hasRequeued;
   private boolean stalled;
   private boolean forwardsAll;
 
-  /** Since when dead letters have waited without one leaving. */
+  /**
+   * Since when dead letters have waited without one leaving, on a clock that omits the owner's
+   * downtime.
+   */
   private long deadLettersMovedMs = NEVER;
 
   private long pausedUntilMs;
@@ -131,22 +160,24 @@ public final class QueueState {
    * @param firstSequence above every sequence number that an earlier owner has used
    */
   public QueueState(
-      long id,
+      Queue definition,
       QueueSettings settings,
       Backlog backlog,
       Owner owner,
       long firstSequence,
       long nowMs) {
-    this.id = id;
+    this.definition = definition;
+    this.id = definition.id();
     this.settings = settings;
     this.backlog = backlog;
     this.owner = owner;
     this.firstSequence = firstSequence;
     this.usedMs = nowMs;
+    restartExpiry(nowMs);
     if (settings.type() == QueueType.DELAY) {
       backlog.forEach(this::delay);
     }
-    backlog.forEachDead(message -> deadLetters.add(new DeadLetter(message.id(), message.death())));
+    backlog.forEachDead(message -> deadLetters.add(message.id()));
     hasMoreToDrop = !deadLetters.isEmpty(); // So that the owner advances the queue at once.
   }
 
@@ -154,12 +185,45 @@ public final class QueueState {
     return id;
   }
 
+  /** Returns the definition, also after it has been deleted. */
+  public Queue definition() {
+    return definition;
+  }
+
   public QueueSettings settings() {
     return settings;
   }
 
-  public void configure(QueueSettings newSettings) {
-    settings = newSettings;
+  /** Follows a policy. A new expiry counts from now, and not from the last use. */
+  public void configure(QueueSettings newSettings, long nowMs) {
+    if (!isClosed() && !settings.equals(newSettings)) {
+      settings = newSettings;
+      restartExpiry(nowMs);
+    }
+  }
+
+  private void restartExpiry(long nowMs) {
+    expiry = null;
+    if (settings.expiresMs() <= Arguments.MAX_TTL_MS) {
+      // Only a queue that passes messages on must wait for those that other queues owe it.
+      boolean forwards = settings.deadLetterExchange() != null;
+      // The messages' deadlines may come from a clock that was ahead of this one.
+      long fromMs =
+          forwards && settings.messageTtlMs() <= settings.expiresMs()
+              ? Math.max(nowMs, backlog.lastExpiryMs() - settings.messageTtlMs())
+              : nowMs;
+      expiry =
+          new QueueExpiry(
+              Math.max(keptUntilMs, fromMs + settings.expiresMs()),
+              () -> owner.downtimeMs(forwards));
+    }
+  }
+
+  private void use(long nowMs) {
+    usedMs = nowMs;
+    if (expiry != null) {
+      expiry.postponeTo(Math.max(keptUntilMs, nowMs + settings.expiresMs()));
+    }
   }
 
   /** Hands every ready message to {@link Owner#forward}. */
@@ -167,8 +231,18 @@ public final class QueueState {
     forwardsAll = true;
   }
 
+  /** Returns whether it serves no clients. It may still forward dead letters. */
   public boolean isClosed() {
-    return closed;
+    return phase != Phase.OPEN;
+  }
+
+  public boolean isStopped() {
+    return phase == Phase.STOPPED;
+  }
+
+  /** Returns whether it has ended, and some of its dead letters have yet to leave. */
+  public boolean isDraining() {
+    return phase == Phase.DRAINING && backlog.count() > 0;
   }
 
   public void pause(long nowMs) {
@@ -184,17 +258,32 @@ public final class QueueState {
     return nowMs < Math.max(pausedUntilMs, claimsDueMs);
   }
 
+  /** Keeps the short waits from lasting until the clock has caught up again. */
+  public void onClockSetBack(long nowMs) {
+    pausedUntilMs = Math.min(pausedUntilMs, nowMs + CLAIM_MS);
+    claimsDueMs = Math.min(claimsDueMs, nowMs + MAX_CLAIM_MS);
+    keptUntilMs = Math.min(keptUntilMs, nowMs + SILENCE_MS);
+    deadLettersPausedUntilMs = Math.min(deadLettersPausedUntilMs, nowMs + DEAD_LETTER_RETRY_MS);
+  }
+
   /** Returns whether the length limit refuses a message. */
   public boolean rejects(Message message) {
     // A quorum queue checks before it adds, and so takes one message too many.
     boolean lenient = settings.type() == QueueType.QUORUM;
     // Dropping the head frees nothing while dead letters are stalled, so only refusing bounds the
     // queue.
-    boolean countsDeadLetters = stalled || settings.deadLettersAtLeastOnce();
-    return (stalled || settings.overflow() != Overflow.DROP_HEAD)
+    boolean pushesBack = pushesBack(message);
+    boolean countsDeadLetters = pushesBack || settings.deadLettersAtLeastOnce();
+    return (pushesBack || settings.overflow() != Overflow.DROP_HEAD)
         && exceedsLimit(
             (lenient ? 0 : 1) + (countsDeadLetters ? backlog.deadCount() : 0),
             (lenient ? 0 : message.body().length) + (countsDeadLetters ? backlog.deadBytes() : 0));
+  }
+
+  private boolean pushesBack(Message message) {
+    // Invariant: a stall refuses only what a publisher can send again. A dead letter or a delayed
+    // message was confirmed long ago, and its last queue would drop it.
+    return stalled && !message.hasDied() && message.headers().get("x-delay") == null;
   }
 
   private boolean exceedsLimit(long more, long moreBytes) {
@@ -203,9 +292,9 @@ public final class QueueState {
   }
 
   /** Returns whether a refused message is still stored, until it has left as a dead letter. */
-  public boolean forwardsRejected() {
+  public boolean forwardsRejected(Message message) {
     return settings.overflow() == Overflow.REJECT_PUBLISH_DLX
-        && !stalled
+        && !pushesBack(message)
         && settings.deadLetterExchange() != null;
   }
 
@@ -231,6 +320,9 @@ public final class QueueState {
   public void enqueue(Entry message, boolean rejected, long nowMs) {
     published++;
     publishedMs = nowMs;
+    if (expiry != null) {
+      expiry.onPublished();
+    }
     if (rejected) {
       drop(message, DeathReason.MAXLEN);
     } else if (settings.type() == QueueType.DELAY) {
@@ -278,9 +370,12 @@ public final class QueueState {
 
   private void request(QueueSession client, long number, Op.OnQueue op, long nowMs) {
     Status status = Status.OK;
+    if (op instanceof Op.Get || (op instanceof Op.Count count && count.isUse())) {
+      use(nowMs);
+    }
     advance(nowMs);
     QueueStats before = stats();
-    if (closed) {
+    if (isClosed()) {
       status = Status.NOT_FOUND;
     } else if (op instanceof Op.Consume consume) {
       status = consume(client, consume);
@@ -292,9 +387,8 @@ public final class QueueState {
             consumer.closing = cancel.closing();
             consumers.remove(consumer, settings);
           });
-      usedMs = nowMs;
+      use(nowMs);
     } else if (op instanceof Op.Get) {
-      usedMs = nowMs;
       Entry head = head();
       if (head != null && head.expiresAtMs() > nowMs) {
         deliver(head, new Holder(client, null), -number);
@@ -318,10 +412,9 @@ public final class QueueState {
               ? Status.NOT_EMPTY
               : delete.ifUnused() && consumers.size() > 0 ? Status.IN_USE : Status.OK;
       if (status == Status.OK) {
-        closeAndDelete();
+        end(false, nowMs);
+        owner.delete(this);
       }
-    } else if (op instanceof Op.Count count && count.isUse()) {
-      usedMs = nowMs;
     }
     if (number != 0) {
       client.send(new Event.Reply(number, status, before));
@@ -439,14 +532,17 @@ public final class QueueState {
   /**
    * Forgets a session whose link has broken. It may come back, so its messages do not count as
    * returned.
+   *
+   * @return whether it had a consumer or a message here
    */
-  public void detach(QueueSession client, long nowMs) {
+  public boolean detach(QueueSession client, long nowMs) {
+    boolean used = false;
     for (QueueConsumer consumer : consumers.list()) {
       if (consumer.client.equals(client)) {
         consumers.remove(consumer, settings);
-        usedMs = nowMs;
         keptUntilMs = nowMs + SILENCE_MS;
-        pause(nowMs);
+        use(nowMs);
+        used = true;
       }
     }
     for (var holds = held.entrySet().iterator(); holds.hasNext(); ) {
@@ -455,49 +551,55 @@ public final class QueueState {
         backlog.putBack(requireNonNull(backlog.get(hold.getKey())), Backlog.Place.OWN);
         release(hold.getValue());
         holds.remove();
-        pause(nowMs);
+        used = true;
       }
     }
+    if (used) {
+      pause(nowMs);
+    }
+    return used;
   }
 
   /** Delivers, expires and drops what is due, and deletes the queue if it is no longer used. */
   public void advance(long nowMs) {
     // During a pause, messages that look ready may be held by a session that has yet to claim them,
     // and consumers may be missing. So expiry, length limits and auto-delete wait too.
-    if (closed || isPaused(nowMs)) {
+    if (isStopped() || isPaused(nowMs)) {
       return;
     }
     claimsDueMs = 0;
     pausedUntilMs = 0;
     if (nowMs >= unusedAtMs()) {
-      closeAndDelete();
+      end(true, nowMs);
+      owner.delete(this);
+      advance(nowMs);
       return;
     }
-    stalled = backlog.deadCount() > 0 && nowMs - deadLettersMovedMs >= STALLED_MS;
-    if (nowMs - deadLettersMovedMs >= DEAD_LETTER_RETRY_MS) {
+    long runningMs = nowMs - owner.downtimeMs(false);
+    stalled = backlog.deadCount() > 0 && runningMs - deadLettersMovedMs >= STALLED_MS;
+    if (runningMs - deadLettersMovedMs >= DEAD_LETTER_RETRY_MS) {
       maxDeadLetters = MAX_REFUSED_DEAD_LETTERS;
     }
     while (!delayed.isEmpty()
         && delayed.element().atMs <= nowMs
         && deadLetters.size() < maxDeadLetters) {
-      deadLetters.add(new DeadLetter(delayed.remove().id, null));
+      deadLetters.add(delayed.remove().id);
     }
-    hasMoreToDrop = !forwardsAll && dispatch(nowMs);
+    hasMoreToDrop = !forwardsAll && dispatch(Math.min(nowMs, horizonMs()));
     hasRequeued = false;
-    deadLettersMovedMs = backlog.deadCount() == 0 ? NEVER : Math.min(deadLettersMovedMs, nowMs);
+    deadLettersMovedMs = backlog.deadCount() == 0 ? NEVER : Math.min(deadLettersMovedMs, runningMs);
     while (forwardsAll
         && backlog.readyCount() > 0
         && deadLetters.size() < MAX_WAITING_DEAD_LETTERS) {
       Entry head = requireNonNull(head());
       backlog.take(head);
-      deadLetters.add(new DeadLetter(head.id(), null));
+      deadLetters.add(head.id());
     }
     deadLettersPausedUntilMs = nowMs < deadLettersPausedUntilMs ? deadLettersPausedUntilMs : 0;
     while (!deadLetters.isEmpty() && deadLettersPausedUntilMs == 0 && owner.takesDeadLetter(this)) {
-      DeadLetter deadLetter = deadLetters.remove();
-      Entry message = backlog.get(deadLetter.id);
+      Entry message = backlog.get(deadLetters.removeFirst());
       if (message != null) {
-        owner.forward(this, message, deadLetter.death);
+        owner.forward(this, message);
       }
     }
     waitsForDeadLetters = deadLetters.size() >= maxDeadLetters;
@@ -510,9 +612,14 @@ public final class QueueState {
     } else if (settings.autoDelete() && hadConsumer) {
       return keptUntilMs;
     }
-    return settings.expiresMs() > Arguments.MAX_TTL_MS
-        ? NEVER
-        : Math.max(keptUntilMs, usedMs + settings.expiresMs());
+    return expiry == null ? NEVER : expiry.atMs();
+  }
+
+  /**
+   * Returns the time after which no message expires, because the queue's own deadline came first.
+   */
+  private long horizonMs() {
+    return expiry == null || consumers.size() > 0 ? NEVER : expiry.horizonMs();
   }
 
   /** Returns whether it stopped before all that is expired or beyond the limit was dropped. */
@@ -522,7 +629,7 @@ public final class QueueState {
       // A message with a TTL of 0 expires only if no consumer takes it at once.
       boolean late =
           head.expiresAtMs() < nowMs || (head.expiresAtMs() == nowMs && head.delivered());
-      boolean overflows = settings.overflow() == Overflow.DROP_HEAD && exceedsLimit(0, 0);
+      boolean overflows = overflows();
       // A classic queue applies its limit after a requeue, before it asks its consumers.
       boolean displaced =
           overflows && (hasRequeued || head.delivered()) && settings.type() == QueueType.CLASSIC;
@@ -542,6 +649,10 @@ public final class QueueState {
       }
     }
     return false;
+  }
+
+  private boolean overflows() {
+    return settings.overflow() == Overflow.DROP_HEAD && exceedsLimit(0, 0);
   }
 
   private @Nullable Entry head() {
@@ -571,16 +682,16 @@ public final class QueueState {
       // Invariant: the death is stored with its cause, so no later owner delivers the message.
       backlog.setDeath(message, death);
       owner.died(id, message, death);
-      deadLetters.add(new DeadLetter(message.id(), death));
+      deadLetters.add(message.id());
     }
   }
 
   /** Ends {@link Owner#forward}. A dead letter that must be sent again waits a little. */
-  public void onForwarded(long messageId, @Nullable DeathReason death, boolean again, long nowMs) {
+  public void onForwarded(long messageId, boolean again, long nowMs) {
     Entry message = backlog.get(messageId);
     maxDeadLetters = again ? MAX_REFUSED_DEAD_LETTERS : MAX_WAITING_DEAD_LETTERS;
     if (message != null && again) {
-      deadLetters.add(new DeadLetter(messageId, death));
+      deadLetters.add(messageId);
       deadLettersPausedUntilMs = nowMs + DEAD_LETTER_RETRY_MS;
     } else if (message != null) {
       deadLettersMovedMs = NEVER;
@@ -590,14 +701,14 @@ public final class QueueState {
 
   /** Returns the size of the dead letter for which {@link Owner#takesDeadLetter} is asked. */
   public int nextDeadLetterBytes() {
-    Entry message = backlog.get(deadLetters.element().id);
+    Entry message = backlog.get(deadLetters.first());
     return message == null ? 0 : message.size();
   }
 
   /** Ends {@link Owner#forward} for dead letters that were not sent. They keep their places. */
   public void onDeferred(List<Entry> messages, long nowMs) {
     for (int i = messages.size() - 1; i >= 0; i--) {
-      deadLetters.addFirst(new DeadLetter(messages.get(i).id(), messages.get(i).death()));
+      deadLetters.addFirst(messages.get(i).id());
     }
     deadLettersPausedUntilMs = nowMs + DEAD_LETTER_RETRY_MS;
   }
@@ -607,14 +718,47 @@ public final class QueueState {
     owner.removed(id, message);
   }
 
-  private void closeAndDelete() {
-    close();
-    owner.delete(id);
+  /**
+   * Ends the queue for its clients.
+   *
+   * @param unused whether nobody has asked for this. Only then do at-least-once dead letters keep
+   *     waiting for a full queue, so that a deletion frees the disk
+   */
+  public void end(boolean unused, long nowMs) {
+    // Invariant: timers take effect in the order of their deadlines. However late this runs, every
+    // message that was due before the queue's end dies first, and no other does.
+    long endMs = Math.min(nowMs, horizonMs());
+    for (Entry head = head();
+        head != null && (head.expiresAtMs() <= endMs || overflows());
+        head = head()) {
+      drop(head, head.expiresAtMs() <= endMs ? DeathReason.EXPIRED : DeathReason.MAXLEN);
+    }
+    drain(
+        settings.deadLetterExchange(),
+        settings.deadLetterKey(),
+        unused && settings.deadLettersAtLeastOnce());
   }
 
-  /** Cancels the consumers, and serves nothing more. The messages go with the definition. */
-  public void close() {
-    closed = true;
+  /** Gives up all but the dead letters, and goes on forwarding those. */
+  public void drain(@Nullable String exchange, @Nullable String routingKey, boolean atLeastOnce) {
+    stop();
+    settings = QueueSettings.forwarding(settings.type(), exchange, routingKey, atLeastOnce);
+    expiry = null;
+    if (backlog.deadCount() > 0) {
+      phase = Phase.DRAINING;
+      backlog.forEach(
+          message -> {
+            if (message.death() == null) {
+              remove(message);
+            }
+          });
+    }
+  }
+
+  /** Cancels the consumers, and leaves the backlog alone from now on. */
+  public void stop() {
+    phase = Phase.STOPPED;
+    held.clear();
     for (QueueConsumer consumer : consumers.list()) {
       consumers.remove(consumer, settings);
       consumer.client.send(new Event.Cancelled(consumer.id));
@@ -623,21 +767,22 @@ public final class QueueState {
 
   /** Returns when {@link #advance} has something to do, if nothing else happens. */
   public long deadlineMs() {
-    if (closed || pausedUntilMs != 0) {
-      return closed ? NEVER : Math.max(pausedUntilMs, claimsDueMs);
+    if (isStopped() || pausedUntilMs != 0) {
+      return isStopped() ? NEVER : Math.max(pausedUntilMs, claimsDueMs);
     }
     long deadlineMs = deadLettersPausedUntilMs == 0 ? NEVER : deadLettersPausedUntilMs;
     if (!stalled && deadLettersMovedMs != NEVER) {
-      deadlineMs = Math.min(deadlineMs, deadLettersMovedMs + STALLED_MS);
+      deadlineMs = Math.min(deadlineMs, deadLettersMovedMs + owner.downtimeMs(false) + STALLED_MS);
     }
     deadlineMs = Math.min(deadlineMs, unusedAtMs());
     if (!waitsForDeadLetters) {
       Entry head = forwardsAll ? null : head();
-      deadlineMs =
-          Math.min(deadlineMs, hasMoreToDrop ? 0 : head == null ? NEVER : head.expiresAtMs());
+      long headMs = head == null || head.expiresAtMs() > horizonMs() ? NEVER : head.expiresAtMs();
+      deadlineMs = Math.min(deadlineMs, hasMoreToDrop ? 0 : headMs);
       deadlineMs = Math.min(deadlineMs, delayed.isEmpty() ? NEVER : delayed.element().atMs);
     } else if (maxDeadLetters == MAX_WAITING_DEAD_LETTERS && deadLettersMovedMs != NEVER) {
-      deadlineMs = Math.min(deadlineMs, deadLettersMovedMs + DEAD_LETTER_RETRY_MS);
+      deadlineMs =
+          Math.min(deadlineMs, deadLettersMovedMs + owner.downtimeMs(false) + DEAD_LETTER_RETRY_MS);
     }
     return deadlineMs;
   }
@@ -647,7 +792,8 @@ public final class QueueState {
     return QUEUE_BYTES
         + backlog.ownerHeapBytes()
         + (long) HELD_BYTES * (held.size() + 2L * consumers.size())
-        + 40L * (deadLetters.size() + delayed.size());
+        + deadLetters.heapBytes()
+        + 40L * delayed.size();
   }
 
   /** Returns the id of the single active consumer, or 0. */
@@ -656,17 +802,20 @@ public final class QueueState {
   }
 
   public QueueStats stats() {
+    // Invariant: every message is counted once. A delayed one counts as ready until it has left.
     return new QueueStats(
-        backlog.readyCount() + delayed.size(),
+        backlog.count() - held.size() - backlog.deadCount(),
         held.size(),
         consumers.size(),
         backlog.readyBytes(),
-        backlog.bytes() - backlog.readyBytes(),
+        backlog.bytes() - backlog.readyBytes() - backlog.deadBytes(),
         heapBytes() + backlog.heapBytes(),
         published,
         delivered,
         redelivered,
         acked,
-        Math.max(usedMs, publishedMs));
+        Math.max(usedMs, publishedMs),
+        backlog.deadCount(),
+        backlog.deadBytes());
   }
 }

@@ -156,7 +156,11 @@ final class DeadLetterWindow {
           if (sent.remove(flight)) {
             bytes -= flight.bytes;
           }
-          boolean again = result == Result.REFUSED && (orphan || settings.deadLettersAtLeastOnce());
+          // Without a route, a dead letter waits only while its queue exists. Afterwards, nobody
+          // could remove it.
+          boolean owed =
+              result == Result.REFUSED || (result == Result.UNROUTABLE && !queue.isClosed());
+          boolean again = owed && (orphan || settings.deadLettersAtLeastOnce());
           if (result == Result.STORED
               && entry.death() != null
               && settings.deadLettersAtLeastOnce()) {
@@ -165,7 +169,7 @@ final class DeadLetterWindow {
           if (again && !storedIn.isEmpty()) {
             source.storedIn.put(entry.id(), storedIn);
           }
-          if (!stopped && !queue.isClosed()) {
+          if (!stopped && !queue.isStopped()) {
             onForwarded(queue, source, entry, result == Result.DEFERRED, again);
           }
           resume();
@@ -191,7 +195,7 @@ final class DeadLetterWindow {
     if (deferred) {
       source.deferred.add(entry);
     } else {
-      queue.onForwarded(entry.id(), entry.death(), again, nowMs);
+      queue.onForwarded(entry.id(), again, nowMs);
     }
     source.probing = !source.deferred.isEmpty();
     if (--source.inFlight == 0 && source.probing) {
@@ -218,7 +222,7 @@ final class DeadLetterWindow {
       sent.remove(flight);
       bytes -= flight.bytes;
     }
-    sources.keySet().removeIf(QueueState::isClosed);
+    sources.keySet().removeIf(QueueState::isStopped);
     resume();
   }
 

@@ -31,8 +31,10 @@ public record Forwarding(
 
   public enum Result {
     STORED,
-    /** It has no route, or a queue has refused it. */
+    /** A queue has refused it. */
     REFUSED,
+    /** Its exchange is missing, or routes it to no queue. */
+    UNROUTABLE,
     /** It was not sent, because a target is stalled. */
     DEFERRED
   }

@@ -3,7 +3,6 @@ package io.castellan.server.amqp.shard;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueDeletion;
-import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.queue.QueueState;
 import io.castellan.server.amqp.shard.Block.QueueName;
@@ -13,6 +12,7 @@ import io.castellan.server.logs.RecordLog;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides what becomes of a leader's messages whose queue the definitions lack.
  *
- * <p>Invariant: once the log names a queue, only a {@link QueueDeletion} deletes its messages.
- * Without one, the definitions are damaged, older or lost. The messages then wait for their
- * definition to come back, or move to a new queue of the same name, their heir.
+ * <p>Invariant: once the log names a queue, only its {@link QueueEnd} or a {@link QueueDeletion}
+ * deletes its messages. Without one, the definitions are damaged, older or lost. The messages then
+ * wait for their definition to come back, or move to a new queue of the same name, their heir.
  */
 final class OrphanedMessages {
   private static final Logger log = LoggerFactory.getLogger(OrphanedMessages.class);
@@ -43,8 +43,12 @@ final class OrphanedMessages {
   private final Lane lane;
   private final ShardHost host;
   private final ShardLeader leader;
+  private final EndedQueues ended;
   private final Set<QueueDeletion> retiring = new HashSet<>();
   private final Map<Long, Move> moves = new HashMap<>();
+
+  /** The stored queues that are not in service. A change of the definitions visits only these. */
+  private final Set<Long> undefined = new LinkedHashSet<>();
 
   /**
    * The queues that were still undefined after this node had synchronized its definitions. Only
@@ -53,6 +57,7 @@ final class OrphanedMessages {
   private final Set<Long> missing = new HashSet<>();
 
   private long checkedVersion = Definitions.UNKNOWN;
+  private int checkedLevel;
   private boolean syncing;
 
   OrphanedMessages(
@@ -62,7 +67,8 @@ final class OrphanedMessages {
       BlockCommitter committer,
       Lane lane,
       ShardHost host,
-      ShardLeader leader) {
+      ShardLeader leader,
+      EndedQueues ended) {
     this.shard = shard;
     this.records = records;
     this.store = store;
@@ -70,11 +76,17 @@ final class OrphanedMessages {
     this.lane = lane;
     this.host = host;
     this.leader = leader;
+    this.ended = ended;
+    checkedLevel = host.definitions().level();
+    undefined.addAll(store.queues());
+    undefined.addAll(store.endedQueues());
   }
 
   /** Prepares to serve a queue, which must not get the messages of another that had its id. */
   void claim(Queue queue) {
     endMove(queue.id());
+    ended.stop(queue.id());
+    undefined.remove(queue.id());
     missing.remove(queue.id());
     if (reusesId(queue)) {
       // Older definitions have given the id to another queue. The stored messages move to a
@@ -82,8 +94,23 @@ final class OrphanedMessages {
       long unused = Math.min(0, store.queues().stream().min(Long::compare).orElse(0L)) - 1;
       store.renumbered(queue.id(), unused);
       committer.writer().renumbered(queue.id(), unused);
-      checkedVersion = Definitions.UNKNOWN;
+      onUndefined(unused);
     }
+  }
+
+  void onUndefined(long id) {
+    undefined.add(id);
+    checkedVersion = Definitions.UNKNOWN;
+  }
+
+  /**
+   * Returns whether a queue that has left the definitions was deleted, rather than lost. One that
+   * went with its vhost does not count, since its dead letters have nowhere to go.
+   */
+  boolean isDeleted(Queue queue) {
+    Definitions definitions = host.definitions();
+    return definitions.vhost(queue.vhost()) != null
+        && (shard.isLocal() || definitions.get(QueueDeletion.of(queue).stored().key()) != null);
   }
 
   boolean reusesId(Queue queue) {
@@ -118,26 +145,22 @@ final class OrphanedMessages {
   /** Follows the definitions. Runs a few times a second. */
   void check() {
     Definitions definitions = host.definitions();
-    if (checkedVersion == definitions.version()) {
+    if (checkedVersion == definitions.version() && !ended.isAnyDrained()) {
       return;
     }
     checkedVersion = definitions.version();
-    List<Long> absent = new ArrayList<>();
-    for (long id : store.queues()) {
-      if (definition(id) == null) {
-        leader.refresh(id);
-        absent.add(id);
-      } else if (store.count(id) > 0) {
-        name(id);
-      }
+    if (checkedLevel != definitions.level()) {
+      checkedLevel = definitions.level();
+      store.queues().stream().filter(id -> store.count(id) > 0).forEach(this::name);
     }
+    List<Long> absent = undefined.stream().filter(id -> definition(id) == null).toList();
     // The definitions change on another thread, and get a deletion's record before they lose its
     // queue. Reading in the opposite order finds the record of every deleted queue seen above.
     applyDeletions();
     List<Long> unexplained = new ArrayList<>();
     for (long id : absent) {
       QueueName name = store.name(id);
-      if (leader.serves(id)) {
+      if (leader.serves(id) || ended.drain(id)) {
         continue;
       }
       if (store.count(id) == 0
@@ -181,8 +204,10 @@ final class OrphanedMessages {
         applied.add(deletion);
         leader.refresh(id);
         QueueName name = store.name(id);
-        if (name == null
-            || deletion.equals(QueueDeletion.of(shard, id, name.vhost(), name.name()))) {
+        // Invariant: a deletion takes no dead letter with it.
+        if (!ended.drain(id)
+            && (name == null
+                || deletion.equals(QueueDeletion.of(shard, id, name.vhost(), name.name())))) {
           delete(id);
         }
       }
@@ -210,7 +235,9 @@ final class OrphanedMessages {
   private void delete(long id) {
     endMove(id);
     missing.remove(id);
-    if (store.count(id) > 0 || store.name(id) != null) {
+    ended.stop(id);
+    undefined.remove(id);
+    if (store.count(id) > 0 || store.name(id) != null || store.end(id) != null) {
       committer.writer().deleted(id);
     }
     store.deleted(id);
@@ -223,9 +250,7 @@ final class OrphanedMessages {
     }
     endMove(id);
     if (heir != null) {
-      QueueSettings settings = QueueSettings.unlimited(heir.type());
-      QueueState from =
-          new QueueState(id, settings, store.backlog(id), leader, 0, lane.clock().wallClockMs());
+      QueueState from = leader.openUndefined(id, name.vhost(), name.name(), heir.type());
       from.forwardAll();
       moves.put(id, new Move(from, heir));
       leader.advance(from);
@@ -235,8 +260,7 @@ final class OrphanedMessages {
   private void endMove(long id) {
     Move move = moves.remove(id);
     if (move != null) {
-      move.from.close();
-      store.backlog(id).disown();
+      leader.release(move.from);
     }
   }
 }

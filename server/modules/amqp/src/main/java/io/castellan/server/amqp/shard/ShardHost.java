@@ -20,6 +20,9 @@ public interface ShardHost {
 
   void deleteQueue(long id);
 
+  /** Returns whether every replicated shard has a leader that runs and has replayed its logs. */
+  boolean areShardsLed();
+
   MessageMemory memory();
 
   DeadLetterCounters deadLetterCounters();

@@ -3,8 +3,10 @@ package io.castellan.server.amqp.shard;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
+import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
@@ -13,7 +15,6 @@ import io.castellan.server.amqp.peer.Link;
 import io.castellan.server.amqp.queue.Backlog;
 import io.castellan.server.amqp.queue.Event;
 import io.castellan.server.amqp.queue.Event.Status;
-import io.castellan.server.amqp.queue.MessageIndex;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import io.castellan.server.amqp.queue.Op;
 import io.castellan.server.amqp.queue.QueueConsumer;
@@ -46,14 +47,6 @@ final class ShardLeader implements QueueState.Owner {
 
   private static final long RETRY_MS = 5;
 
-  /** How long a new leader holds deliveries back for a session whose node is running but slow. */
-  private static final long MAX_CLAIM_MS = 10_000;
-
-  /** A lane keeps a cancelled timer until its time, so a long one is set in steps. */
-  private static final long MAX_TIMER_MS = 60_000;
-
-  private record Timer(long atMs, ScheduledTaskHandle handle) {}
-
   private final ShardId id;
   private final ShardStore store;
   private final Lane lane;
@@ -62,14 +55,21 @@ final class ShardLeader implements QueueState.Owner {
   private final Block.Writer writer;
   private final ShardCleaner cleaner;
   private final DeadLetterWindow deadLetters;
+  private final EndedQueues ended;
   private final OrphanedMessages orphans;
+  private final LeaderClock clock;
+  private final QueueTimers timers;
+  private final QueueLedger ledger;
 
   private final Map<Long, QueueState> queues = new HashMap<>();
   private final Map<Long, AttachedSession> sessions = new HashMap<>();
   private final Set<AttachedSession> due = new LinkedHashSet<>();
-  private final Set<QueueState> touched = new HashSet<>();
 
-  private final Map<QueueState, Timer> timers = new HashMap<>();
+  /**
+   * The queues that the current batch of tasks may have changed. Invariant: whatever calls a queue
+   * puts it here, since the timers and the ledger look at no others.
+   */
+  private final Set<QueueState> touched = new LinkedHashSet<>();
 
   /** The queues whose messages a session of the last leader may hold, until all have attached. */
   private final List<QueueState> unclaimed = new ArrayList<>();
@@ -103,8 +103,12 @@ final class ShardLeader implements QueueState.Owner {
     committer = new BlockCommitter(log, epoch, lane, store, onFailure);
     writer = committer.writer();
     cleaner = new ShardCleaner(log, lane, store, committer, this::seal, host, turn);
+    clock = new LeaderClock(lane.clock());
+    timers = new QueueTimers(lane, clock, this::advance);
+    ledger = new QueueLedger(lane.clock());
+    ended = new EndedQueues(epoch, store, writer, this);
     deadLetters = new DeadLetterWindow(lane, host, committer, this::advance);
-    orphans = new OrphanedMessages(id, log, store, committer, lane, host, this);
+    orphans = new OrphanedMessages(id, log, store, committer, lane, host, this, ended);
 
     for (long queue : store.queues()) {
       Backlog backlog = store.backlog(queue);
@@ -129,7 +133,7 @@ final class ShardLeader implements QueueState.Owner {
               QueueState state = open(queue);
               if (!restarted && store.backlog(queue.id()).anyDelivered()) {
                 state.pause(nowMs());
-                state.awaitClaims(nowMs() + MAX_CLAIM_MS);
+                state.awaitClaims(nowMs() + QueueState.MAX_CLAIM_MS);
                 unclaimed.add(state);
               }
             });
@@ -159,7 +163,7 @@ final class ShardLeader implements QueueState.Owner {
   }
 
   private long nowMs() {
-    return lane.clock().wallClockMs();
+    return clock.nowMs();
   }
 
   private QueueState open(Queue queue) {
@@ -169,11 +173,28 @@ final class ShardLeader implements QueueState.Owner {
     // block than that leaves room for. So a new id never names an earlier committed message.
     long firstSequence = store.endOffset() << Block.MESSAGE_BITS;
     QueueState state =
-        new QueueState(
-            queue.id(), settings, store.backlog(queue.id()), this, firstSequence, nowMs());
+        new QueueState(queue, settings, store.backlog(queue.id()), this, firstSequence, nowMs());
     queues.put(queue.id(), state);
     touched.add(state);
+    ended.onOpened(state);
+    if (store.count(queue.id()) > 0) {
+      orphans.name(queue.id());
+    }
     return state;
+  }
+
+  /** Returns a queue for stored messages that have no definition. It serves no clients. */
+  QueueState openUndefined(long queueId, String vhost, String name, QueueType type) {
+    Queue queue = new Queue(vhost, name, queueId, type, true, false, "", FieldTable.EMPTY, id);
+    return new QueueState(
+        queue, QueueSettings.unlimited(type), store.backlog(queueId), this, 0, nowMs());
+  }
+
+  /** Stops a queue, and leaves its messages as a replay would. */
+  void release(QueueState queue) {
+    queue.stop();
+    store.backlog(queue.id()).disown();
+    touched.add(queue);
   }
 
   /** Follows a change to a queue's definition or to its policies. */
@@ -181,14 +202,25 @@ final class ShardLeader implements QueueState.Owner {
     Queue queue = orphans.definition(queueId);
     QueueState state = queues.get(queueId);
     if (state != null && (queue == null || orphans.reusesId(queue))) {
-      queues.remove(queueId).close();
-      store.backlog(queueId).disown();
+      queues.remove(queueId);
+      // An exclusive queue loses its definition without being asked.
+      if (!state.isClosed() && orphans.isDeleted(state.definition())) {
+        state.end(false, nowMs());
+        if (state.isDraining()) {
+          ended.onEnded(state);
+        }
+      }
+      if (state.isDraining()) {
+        ended.adopt(state);
+        advance(state);
+      } else {
+        release(state);
+      }
+      orphans.onUndefined(queueId);
       seal(); // If the queue comes back, its ids start after this block's.
-
-      Optional.ofNullable(timers.remove(state)).ifPresent(timer -> timer.handle.cancel());
       refresh(queueId);
     } else if (state != null && queue != null) {
-      state.configure(QueueSettings.of(host.definitions(), queue));
+      state.configure(QueueSettings.of(host.definitions(), queue), nowMs());
       advance(state);
     } else if (queue != null) {
       open(queue);
@@ -268,6 +300,8 @@ final class ShardLeader implements QueueState.Owner {
         }
       }
     }
+    // A request may overtake the lane's timers. Overdue messages must not count against a limit.
+    timers.fire(nowMs);
     // Messages that are requeued together all take their places before one is delivered again.
     Set<Long> requeuedTo = new HashSet<>();
     for (; session.nextOp < request.ops().size(); session.nextOp++) {
@@ -350,7 +384,7 @@ final class ShardLeader implements QueueState.Owner {
         continue;
       }
       boolean rejects = queue.rejects(message);
-      if (!rejects || queue.forwardsRejected()) {
+      if (!rejects || queue.forwardsRejected(message)) {
         orphans.name(queueId);
         targets.add(new Block.Target(queueId, queue.newEntry(message, location, nowMs)));
       }
@@ -408,17 +442,15 @@ final class ShardLeader implements QueueState.Owner {
     sessions.remove(session.session);
     session.waiting.clear();
     for (QueueState queue : queues.values()) {
-      queue.detach(session, nowMs());
-      touched.add(queue);
+      if (queue.detach(session, nowMs())) {
+        touched.add(queue);
+      }
     }
   }
 
   /** Ends a batch of the lane's tasks. */
   void flush() {
-    if (!touched.isEmpty()) {
-      touched.forEach(this::schedule);
-      touched.clear();
-    }
+    noteChanges();
     if (id.isLocal()) {
       cleaner.run(); // Before its log moves blocks to disk that no message needs any more.
     }
@@ -443,33 +475,24 @@ final class ShardLeader implements QueueState.Owner {
     committer.seal();
   }
 
-  private void schedule(QueueState queue) {
-    long atMs = queue.deadlineMs();
-    Timer timer = atMs == MessageIndex.NEVER ? null : timers.get(queue);
-    if (atMs < (timer == null ? MessageIndex.NEVER : timer.atMs)) {
-      if (timer != null) {
-        timer.handle.cancel();
-      }
-      Runnable task =
-          () -> {
-            timers.remove(queue);
-            advance(queue);
-          };
-      timers.put(
-          queue,
-          new Timer(
-              atMs, lane.schedule(Math.min(MAX_TIMER_MS, Math.max(1, atMs - nowMs())), task)));
+  private void noteChanges() {
+    while (!touched.isEmpty()) {
+      QueueState queue = touched.iterator().next();
+      touched.remove(queue);
+      timers.schedule(queue);
+      ledger.onChanged(queue);
     }
   }
 
-  /** Runs a few times a second. See {@link ShardCleaner#tick}. */
+  /** Runs a few times a second, and visits no idle queue. See {@link ShardCleaner#tick}. */
   void tick(boolean rolled) {
+    clock.tick(host.areShardsLed());
+    timers.tick();
     orphans.check();
     cleaner.tick(rolled);
     deadLetters.tick();
     sessions.values().forEach(this::wake);
-    store.account(
-        deadLetters.heapBytes() + queues.values().stream().mapToLong(QueueState::heapBytes).sum());
+    store.account(deadLetters.heapBytes() + ledger.heapBytes());
     if (tickOffset == writer.offset() && committer.isIdle()) {
       committer.clearCache();
     }
@@ -489,6 +512,11 @@ final class ShardLeader implements QueueState.Owner {
     return writer.isEmpty();
   }
 
+  ShardReport report(long sinceMs) {
+    noteChanges();
+    return ledger.report(id, sinceMs);
+  }
+
   /** Runs an action once all that has been applied so far is committed. */
   void afterCommit(Runnable action) {
     committer.afterCommit(action);
@@ -499,7 +527,7 @@ final class ShardLeader implements QueueState.Owner {
     committer.stop();
     cleaner.stop();
     deadLetters.stop();
-    timers.values().forEach(timer -> timer.handle.cancel());
+    timers.disarm();
     sessions
         .values()
         .forEach(session -> ShardApi.detach(session.link, session.session, session.attempt));
@@ -540,18 +568,20 @@ final class ShardLeader implements QueueState.Owner {
   }
 
   @Override
-  public void forward(QueueState queue, Entry entry, @Nullable DeathReason death) {
+  public void forward(QueueState queue, Entry entry) {
     Queue heir = orphans.heir(queue.id());
-    Queue from = heir != null ? heir : orphans.definition(queue.id());
-    if (from != null) {
-      deadLetters.forward(queue, from, heir != null, entry);
-    }
+    deadLetters.forward(queue, heir != null ? heir : queue.definition(), heir != null, entry);
   }
 
   @Override
-  public void delete(long queue) {
+  public long downtimeMs(boolean anywhere) {
+    return clock.downtimeMs(anywhere);
+  }
+
+  @Override
+  public void delete(QueueState queue) {
     // A leader that has been replaced without knowing it cannot commit, and so deletes nothing.
-    writer.begin();
-    committer.afterCommit(() -> host.deleteQueue(queue));
+    ended.onEnded(queue);
+    committer.afterCommit(() -> host.deleteQueue(queue.id()));
   }
 }

@@ -34,6 +34,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
@@ -244,6 +245,20 @@ public final class Shards implements AutoCloseable {
     return onAll(
             shard -> {
               shard.withLeader(leader -> all.putAll(leader.stats()));
+              return completedFuture(null);
+            })
+        .thenApply(unused -> all);
+  }
+
+  /**
+   * Returns the sums of the shards that this node leads, and their queues that have changed since a
+   * monotonic time.
+   */
+  public CompletableFuture<List<ShardReport>> reports(long sinceMs) {
+    List<ShardReport> all = new CopyOnWriteArrayList<>();
+    return onAll(
+            shard -> {
+              shard.withLeader(leader -> all.add(leader.report(sinceMs)));
               return completedFuture(null);
             })
         .thenApply(unused -> all);

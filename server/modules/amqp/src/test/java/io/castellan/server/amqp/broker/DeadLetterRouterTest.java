@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
 import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.testing.Await;
@@ -16,6 +17,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Dead letters whose targets stall or refuse. */
 class DeadLetterRouterTest {
@@ -73,6 +76,38 @@ class DeadLetterRouterTest {
     for (int i = 0; i < 30; i++) {
       assertEquals(100_000 + i, channel.basicGet("stalled", true).getBody().length);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"deleted", "auto-delete", "exclusive"})
+  void rejectedMessagesOutliveTheirQueueAndLeaveItsNameFree(String end) throws Exception {
+    ShardId stalled = declare("dead", Map.of("x-queue-type", "quorum"));
+    cluster.log(stalled.topic(), stalled.partition()).hold();
+    try (Connection connection = cluster.connect(0)) {
+      Channel own = connection.createChannel();
+      own.queueDeclare(
+          "q",
+          true,
+          end.equals("exclusive"),
+          end.equals("auto-delete"),
+          Map.of("x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
+      for (int i = 0; i < 30; i++) {
+        own.basicPublish("", "q", null, new byte[100_000 + i]);
+        own.basicReject(own.basicGet("q", false).getEnvelope().getDeliveryTag(), false);
+      }
+      own.basicCancel(own.basicConsume("q", (tag, delivery) -> {}, tag -> {}));
+      if (end.equals("deleted")) {
+        own.queueDelete("q");
+      }
+    }
+    declare("q", Map.of());
+
+    cluster.log(stalled.topic(), stalled.partition()).release();
+    awaitCount("dead", 30);
+    for (int i = 0; i < 30; i++) {
+      assertEquals(100_000 + i, channel.basicGet("dead", true).getBody().length);
+    }
+    assertEquals(0, channel.messageCount("q"));
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.castellan.server.amqp.queue;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.amqp.protocol.FieldTable;
@@ -20,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,13 +30,15 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   private final Backlog backlog = new Backlog();
   private final List<String> transcript = new ArrayList<>();
   private final Map<Long, Long> ids = new HashMap<>();
+  private long downtimeMs;
   private QueueState queue = queue(QueueType.CLASSIC, Map.of());
   private long nowMs;
 
   private QueueState queue(QueueType type, Map<String, FieldValue> arguments) {
     Queue definition =
         new Queue("/", "q", 1, type, true, false, "", FieldTable.of(arguments), ShardId.NONE);
-    return new QueueState(1, QueueSettings.of(new Definitions(), definition), backlog, this, 0, 0);
+    return new QueueState(
+        definition, QueueSettings.of(new Definitions(), definition), backlog, this, 0, 0);
   }
 
   private void publishOne(long number, int priority, long ttlMs) {
@@ -121,8 +123,8 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
     queue.advance(100);
     expect("1 expired", "2 expired");
     assertEquals(2, backlog.count());
-    queue.onForwarded(requireNonNull(ids.get(1L)), DeathReason.EXPIRED, false, 100);
-    queue.onForwarded(requireNonNull(ids.get(2L)), DeathReason.EXPIRED, true, 100);
+    queue.onForwarded(requireNonNull(ids.get(1L)), false, 100);
+    queue.onForwarded(requireNonNull(ids.get(2L)), true, 100);
     queue.advance(queue.deadlineMs());
     expect("2 expired");
     assertEquals(1, backlog.count());
@@ -149,7 +151,8 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
         QueueSettings.of(
             new Definitions(),
             new Queue(
-                "/", "q", 1, QueueType.CLASSIC, true, autoDelete, "", arguments, ShardId.NONE)));
+                "/", "q", 1, QueueType.CLASSIC, true, autoDelete, "", arguments, ShardId.NONE)),
+        0);
     consume(1, 0, 0);
     queue.detach(this, 0);
     queue.advance(15_000);
@@ -176,7 +179,7 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   void refusedDeadLettersDoNotKeepConsumersFromTheMessagesBehindThem() {
     queue = queue(QueueType.QUORUM, Map.of("x-dead-letter-exchange", FieldValue.of("x")));
     publishOne(0, 0, 0);
-    queue.onForwarded(requireNonNull(ids.get(0L)), DeathReason.EXPIRED, true, 0);
+    queue.onForwarded(requireNonNull(ids.get(0L)), true, 0);
     IntStream.rangeClosed(1, 5000).forEach(number -> publishOne(number, 0, 0));
     publish(9999);
     transcript.clear();
@@ -245,6 +248,82 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
     expect("deleted");
   }
 
+  private QueueState delayQueue(int ttlMs, int expiresMs) {
+    return queue(
+        QueueType.CLASSIC,
+        Map.of(
+            "x-dead-letter-exchange",
+            FieldValue.of("x"),
+            "x-message-ttl",
+            FieldValue.of(ttlMs),
+            "x-expires",
+            FieldValue.of(expiresMs)));
+  }
+
+  @Test
+  void aLateTimerForwardsAllThatWasDueBeforeTheQueueAndNothingElse() {
+    queue = delayQueue(200, 100);
+    IntStream.range(0, 20_000).forEach(number -> publishOne(number, 0, 50));
+    publish(20_000);
+    queue.advance(1000);
+    assertEquals("deleted", transcript.remove(0));
+    expect(
+        IntStream.range(0, 20_000).mapToObj(number -> number + " expired").toArray(String[]::new));
+    assertEquals(20_000, queue.stats().messages());
+  }
+
+  @Test
+  void downtimePostponesTheEndOfAQueueButLetsNoLaterMessageOvertakeIt() {
+    queue = delayQueue(200, 100);
+    publishOne(1, 0, 50);
+    publish(2);
+    downtimeMs = 1000;
+    queue.advance(1000);
+    expect("1 expired");
+    assertEquals(1100, queue.deadlineMs());
+    queue.advance(1100);
+    expect("deleted");
+  }
+
+  @Test
+  void anOwnerWhoseClockIsBehindKeepsADelayQueueUntilItsMessagesAreDue() {
+    backlog.add(new Entry(1, 1, 1, 1, 5030, true, false, 0));
+    queue = delayQueue(30, 100);
+    queue.advance(queue.deadlineMs());
+    expect("1 expired");
+    assertEquals(5100, queue.deadlineMs());
+  }
+
+  @Test
+  void aStallRefusesOnlyPublishersAndAPauseIsNoStall() {
+    FieldValue zero = FieldValue.of(0);
+    FieldValue exchange = FieldValue.of("x");
+    queue =
+        queue(QueueType.CLASSIC, Map.of("x-dead-letter-exchange", exchange, "x-max-length", zero));
+    Message message = new Message("", "", List.of(), new byte[2], new byte[1], true, 0, 1);
+    publish(1);
+    downtimeMs = 60_000;
+    queue.advance(60_000);
+    assertFalse(queue.rejects(message));
+    queue.advance(queue.deadlineMs());
+    assertTrue(queue.rejects(message));
+    assertFalse(queue.rejects(DeathReason.EXPIRED.deadLetter(message, "other", "", null, 0)));
+    assertFalse(queue.rejects(message.withHeader("x-delay", FieldValue.of(-5))));
+  }
+
+  @Test
+  void aPolicysExpiryCountsFromWhenItIsSet() {
+    queue.configure(delayQueue(30, 100).settings(), 5000);
+    assertEquals(5100, queue.deadlineMs());
+  }
+
+  @Test
+  void aClockThatIsSetBackDoesNotProlongThePauseForClaims() {
+    queue.pause(3_600_000);
+    queue.onClockSetBack(0);
+    assertEquals(QueueState.CLAIM_MS, queue.deadlineMs());
+  }
+
   @Test
   void indexTakesLessThanTwentyBytesForAMessageAndFreesThem() {
     for (int i = 0; i < 64_000; i++) {
@@ -261,12 +340,17 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   }
 
   @Override
-  public void forward(QueueState from, Entry message, @Nullable DeathReason death) {
-    transcript.add(message.location() + " " + requireNonNull(death).label());
+  public void forward(QueueState from, Entry message) {
+    transcript.add(message.location() + " " + requireNonNull(message.death()).label());
   }
 
   @Override
-  public void delete(long id) {
+  public long downtimeMs(boolean anywhere) {
+    return downtimeMs;
+  }
+
+  @Override
+  public void delete(QueueState ended) {
     transcript.add("deleted");
   }
 

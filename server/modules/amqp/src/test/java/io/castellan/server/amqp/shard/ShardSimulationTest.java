@@ -512,12 +512,14 @@ class ShardSimulationTest {
           .forEach(
               queue ->
                   assertEquals(
-                      List.of(0L, 0L, 0L, 0L),
+                      List.of(0L, 0L, 0L, 0L, 0L, 0L),
                       List.of(
                           queue.ready(),
                           queue.unacked(),
+                          queue.dead(),
                           queue.readyBytes(),
-                          queue.unackedBytes())));
+                          queue.unackedBytes(),
+                          queue.deadBytes())));
     }
 
     private void progress(Session session, int commits, int elapsedMs) {
@@ -597,6 +599,11 @@ class ShardSimulationTest {
     @Override
     public MessageMemory memory() {
       return new MessageMemory(heapBytes, heapBytes);
+    }
+
+    @Override
+    public boolean areShardsLed() {
+      return true;
     }
 
     @Override

@@ -74,6 +74,15 @@ class StoredFormatTest {
   }
 
   @Test
+  void queueEnd() {
+    QueueEnd end = new QueueEnd(3, "v", "q", "", null, true);
+    ByteBuf out = Unpooled.buffer();
+    end.write(out);
+    assertEquals("000000030000000176000000017101000000000001", ByteBufUtil.hexDump(out));
+    assertEquals(end, QueueEnd.read(out));
+  }
+
+  @Test
   void block() {
     Block.Writer writer = new Block.Writer(5);
     long location = writer.nextLocation();
