@@ -41,6 +41,7 @@ final class QueueCommands {
       messages_unacknowledged_ram messages_ram messages_persistent message_bytes message_bytes_ready
       message_bytes_unacknowledged message_bytes_ram message_bytes_persistent head_message_timestamp disk_reads
       disk_writes consumers consumer_utilisation consumer_capacity memory state type leader members online
+      messages_dlx message_bytes_dlx
       """;
 
   private QueueCommands() {}
@@ -77,7 +78,8 @@ final class QueueCommands {
 
   private static void listExchanges(CliContext s) {
     CliTable table =
-        CliTable.choose(s, "name type", "durable auto_delete internal arguments policy");
+        CliTable.choose(
+            s, "name type", "durable auto_delete internal arguments policy messages_delayed");
     s.banner("Listing exchanges for vhost %s ...", s.args().vhost());
     table.print(inVhost(s, "exchanges", ""));
   }

@@ -9,9 +9,11 @@ import io.castellan.server.amqp.connection.ConnectionInfo.ChannelInfo;
 import io.castellan.server.amqp.definition.Definition.Parameter;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.amqp.management.NodeReporter.QueueChanges;
 import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.queue.QueueStats;
 import io.castellan.server.amqp.shard.DeadLetterCounters;
+import io.castellan.server.amqp.shard.ShardReport;
 import io.castellan.server.amqp.shovel.ShovelStatus;
 import io.castellan.server.amqp.shovel.Shovels;
 import io.castellan.server.http.HttpCall;
@@ -72,27 +74,27 @@ final class AmqpScrape {
 
   private MetricsSnapshot read(boolean detailed, List<String> vhosts) {
     addIdentity(detailed ? "detailed" : perObject ? "per-object" : "aggregated");
-    List<Owned> queues =
-        BlockingWait.result(reporter.queues()).queues().stream()
-            .flatMap(
-                owned ->
-                    Stream.ofNullable(broker.definitions().queue(owned.id()))
-                        .map(queue -> new Owned(queue, owned.stats())))
-            .filter(
-                owned ->
-                    owned.queue.type() != QueueType.DELAY
-                        && (vhosts.isEmpty() || vhosts.contains(owned.queue.vhost())))
-            .toList();
+
     if (detailed) {
       prefix = "rabbitmq_detailed_";
-      addQueues(queues);
+      addEachQueue(vhosts);
     } else {
+      List<ShardReport.Total> totals =
+          BlockingWait.result(reporter.changes(QueueChanges.NONE)).shards().stream()
+              .flatMap(shard -> shard.totals().stream())
+              .toList();
       List<ConnectionInfo> connections = BlockingWait.result(reporter.connections().describe());
       addNode(reporter.node());
-      addTotals(reporter.counts(connections, false), queues.size());
+      addTotals(
+          reporter.counts(connections, false),
+          totals.stream().mapToInt(ShardReport.Total::queues).sum());
       addPublishes();
       addDeadLetters();
-      addQueues(queues);
+      if (perObject) {
+        addEachQueue(vhosts);
+      } else {
+        addQueues(new Group<>(totals, total -> MetricLabels.NONE), ShardReport.Total::stats);
+      }
       addClients(connections);
       if (broker.plugins().contains(Plugins.SHOVEL)) {
         addShovels();
@@ -294,51 +296,66 @@ final class AmqpScrape {
     }
   }
 
-  private void addQueues(List<Owned> owned) {
-    Group<Owned> queues =
-        new Group<>(owned, q -> MetricLabels.of("vhost", q.queue.vhost(), "queue", q.queue.name()));
+  private void addEachQueue(List<String> vhosts) {
+    List<Owned> owned =
+        BlockingWait.result(reporter.queues()).queues().stream()
+            .flatMap(
+                each ->
+                    Stream.ofNullable(broker.definitions().queue(each.id()))
+                        .map(queue -> new Owned(queue, each.stats())))
+            .filter(q -> q.queue.type() != QueueType.DELAY)
+            .filter(q -> vhosts.isEmpty() || vhosts.contains(q.queue.vhost()))
+            .toList();
+    Function<Owned, MetricLabels> labels =
+        q -> MetricLabels.of("vhost", q.queue.vhost(), "queue", q.queue.name());
+    addQueues(new Group<>(owned, labels), Owned::stats);
+    new Group<>(
+            owned,
+            q ->
+                labels
+                    .apply(q)
+                    .with("queue_type", "rabbit_" + q.queue.type().label() + "_queue")
+                    .with("membership", "leader"))
+        .add("queue_info", "The queue's type", q -> 1);
+  }
+
+  private <T> void addQueues(Group<T> queues, Function<T, QueueStats> stats) {
     queues.add(
         "queue_messages",
-        "Ready and unacknowledged messages",
-        q -> q.stats.ready() + q.stats.unacked());
+        "Ready and unacknowledged messages, and waiting dead letters",
+        q -> stats.apply(q).messages());
     queues.add(
-        "queue_messages_ready", "Messages that are ready for delivery", q -> q.stats.ready());
-    queues.add("queue_messages_unacked", "Unacknowledged messages", q -> q.stats.unacked());
+        "queue_messages_ready",
+        "Messages that are ready for delivery",
+        q -> stats.apply(q).ready());
+    queues.add("queue_messages_unacked", "Unacknowledged messages", q -> stats.apply(q).unacked());
+    queues.add("queue_messages_bytes", "Bytes of all bodies", q -> stats.apply(q).messageBytes());
     queues.add(
-        "queue_messages_bytes",
-        "Bytes of all bodies",
-        q -> q.stats.readyBytes() + q.stats.unackedBytes());
-    queues.add(
-        "queue_messages_ready_bytes", "Bytes of the ready bodies", q -> q.stats.readyBytes());
+        "queue_messages_ready_bytes",
+        "Bytes of the ready bodies",
+        q -> stats.apply(q).readyBytes());
     queues.add(
         "queue_messages_unacked_bytes",
         "Bytes of the unacknowledged bodies",
-        q -> q.stats.unackedBytes());
-    queues.add("queue_consumers", "Consumers of the queue", q -> q.stats.consumers());
-    queues.add("queue_process_memory_bytes", "Heap of the queue", q -> q.stats.heapBytes());
+        q -> stats.apply(q).unackedBytes());
+    queues.add("queue_consumers", "Consumers of the queue", q -> stats.apply(q).consumers());
+    queues.add("queue_process_memory_bytes", "Heap of the queue", q -> stats.apply(q).heapBytes());
     queues.add(
-        "queue_messages_published_total", "Messages added to the queue", q -> q.stats.published());
+        "queue_messages_published_total",
+        "Messages added to the queue",
+        q -> stats.apply(q).published());
     queues.add(
         "queue_messages_delivered_ack_total",
         "Messages that the queue has delivered",
-        q -> q.stats.delivered());
+        q -> stats.apply(q).delivered());
     queues.add(
         "queue_messages_redelivered_total",
         "Messages that the queue has delivered again",
-        q -> q.stats.redelivered());
+        q -> stats.apply(q).redelivered());
     queues.add(
-        "queue_messages_acked_total", "Messages acknowledged to the queue", q -> q.stats.acked());
-    if (perObject) {
-      new Group<>(
-              owned,
-              q ->
-                  queues
-                      .labels
-                      .apply(q)
-                      .with("queue_type", "rabbit_" + q.queue.type().label() + "_queue")
-                      .with("membership", "leader"))
-          .add("queue_info", "The queue's type", q -> 1);
-    }
+        "queue_messages_acked_total",
+        "Messages acknowledged to the queue",
+        q -> stats.apply(q).acked());
   }
 
   private void addShovels() {

@@ -7,9 +7,13 @@ import io.castellan.server.amqp.connection.ConnectionInfo;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.amqp.definition.ShardId;
+import io.castellan.server.amqp.management.NodeReporter.QueueChanges;
 import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.queue.QueueStats;
+import io.castellan.server.amqp.shard.ShardReport;
 import io.castellan.server.amqp.shard.Shards;
+import io.castellan.server.lane.Failures;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -22,6 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Asks all running members at once. One that does not answer in time is left out. Thread-safe. */
@@ -45,14 +51,14 @@ final class ClusterQuery {
 
   /** Returns the answers, in the order of the members. */
   <Q, R> CompletableFuture<Map<Member, R>> ask(PeerService<Q, R> service, Q request) {
+    return ask(member -> call(member, service, request));
+  }
+
+  private <R> CompletableFuture<Map<Member, R>> ask(
+      Function<Member, CompletableFuture<R>> question) {
     Map<Member, CompletableFuture<Optional<R>>> calls = new LinkedHashMap<>();
     for (Member member : broker.members().running()) {
-      long timeoutMs =
-          member.brokerId() == broker.self().brokerId() ? LOCAL_TIMEOUT_MS : PEER_TIMEOUT_MS;
-      // The call itself times out, so that a link to a stalled node forgets it.
-      calls.put(
-          member,
-          optional(broker.peers().link(member.brokerId()).call(service, request), timeoutMs));
+      calls.put(member, optional(question.apply(member)));
     }
     return CompletableFuture.allOf(calls.values().toArray(CompletableFuture<?>[]::new))
         .thenApplyAsync(
@@ -65,11 +71,19 @@ final class ClusterQuery {
             BlockingTaskThreadPools.cpu());
   }
 
-  private static <R> CompletableFuture<Optional<R>> optional(
-      CompletableFuture<R> call, long timeoutMs) {
-    return call.orTimeout(timeoutMs, TimeUnit.MILLISECONDS)
-        .thenApply(Optional::of)
-        .exceptionally(failure -> Optional.empty());
+  private <Q, R> CompletableFuture<R> call(Member member, PeerService<Q, R> service, Q request) {
+    long timeoutMs =
+        member.brokerId() == broker.self().brokerId() ? LOCAL_TIMEOUT_MS : PEER_TIMEOUT_MS;
+    // The call itself times out, so that a link to a stalled node forgets it.
+    return broker
+        .peers()
+        .link(member.brokerId())
+        .call(service, request)
+        .orTimeout(timeoutMs, TimeUnit.MILLISECONDS);
+  }
+
+  private static <R> CompletableFuture<Optional<R>> optional(CompletableFuture<R> call) {
+    return call.thenApply(Optional::of).exceptionally(failure -> Optional.empty());
   }
 
   /**
@@ -84,7 +98,10 @@ final class ClusterQuery {
   /** Returns one queue's counts, unless it is unavailable. */
   static CompletableFuture<Optional<QueueStats>> stats(
       AmqpBroker broker, Queue queue, long timeoutMs) {
-    return optional(broker.call(worker -> worker.queues(queue).stats(queue, false)), timeoutMs);
+    return optional(
+        broker
+            .call(worker -> worker.queues(queue).stats(queue, false))
+            .orTimeout(timeoutMs, TimeUnit.MILLISECONDS));
   }
 
   CompletableFuture<Optional<QueueStats>> stats(Queue queue) {
@@ -100,11 +117,7 @@ final class ClusterQuery {
         .thenApply(
             reports -> {
               Map<Long, QueueStats> all = new HashMap<>();
-              reports
-                  .values()
-                  .forEach(
-                      report ->
-                          report.queues().forEach(queue -> all.put(queue.id(), queue.stats())));
+              reports.values().forEach(report -> all.putAll(report.byId()));
               return all;
             });
   }
@@ -191,20 +204,61 @@ final class ClusterQuery {
         && broker.definitions().queue(key.vhost(), key.name()) != null;
   }
 
-  /** Like {@link #counts}, with the queues' numbers. */
-  CompletableFuture<StatTotals> everything(boolean each) {
-    return counts(each)
+  /** Returns the numbers of the cluster, its vhosts and its exchanges. */
+  CompletableFuture<StatTotals> totals() {
+    return counts(false)
+        .thenCombine(ask(member -> changes(member, QueueChanges.NONE)), this::addQueues);
+  }
+
+  /**
+   * Returns the numbers of all objects, except for queues that have not changed.
+   *
+   * @param cursors how far each member has reported its changes. This moves them on
+   */
+  CompletableFuture<StatTotals> sample(Map<Member, Long> cursors) {
+    return counts(true)
         .thenCombine(
-            queues(),
-            (tally, queues) -> {
-              queues.forEach(
-                  (id, stats) -> {
-                    Queue queue = broker.definitions().queue(id);
-                    if (queue != null && queue.type() != QueueType.DELAY) {
-                      tally.add(queue, stats);
-                    }
-                  });
-              return tally;
+            ask(member -> changes(member, cursors.getOrDefault(member, QueueChanges.ALL))),
+            (tally, answers) -> {
+              cursors.clear();
+              answers.forEach((member, changes) -> cursors.put(member, changes.cursor()));
+              return addQueues(tally, answers);
             });
+  }
+
+  private CompletableFuture<QueueChanges> changes(Member member, long cursor) {
+    // Releases up to 0.4 refuse the call, and can only list all their queues.
+    return call(member, NodeReporter.CHANGES, cursor)
+        .exceptionallyCompose(
+            failure ->
+                Failures.cause(failure) instanceof TimeoutException
+                    ? CompletableFuture.failedFuture(failure)
+                    : call(member, NodeReporter.QUEUES, true)
+                        .thenApplyAsync(
+                            all ->
+                                new QueueChanges(
+                                    QueueChanges.ALL,
+                                    ShardReport.of(broker.definitions(), all.byId())),
+                            BlockingTaskThreadPools.cpu()));
+  }
+
+  private StatTotals addQueues(StatTotals tally, Map<Member, QueueChanges> answers) {
+    // While a shard moves, two nodes may report it.
+    Map<ShardId, ShardReport> shards = new HashMap<>();
+    answers
+        .values()
+        .forEach(node -> node.shards().forEach(shard -> shards.put(shard.shard(), shard)));
+    for (ShardReport shard : shards.values()) {
+      for (ShardReport.Total total : shard.totals()) {
+        tally.addToVhost(StatGroup.LENGTHS, total.vhost(), StatGroup.lengths(total.stats()));
+      }
+      for (ShardReport.Changed changed : shard.changed()) {
+        Queue queue = broker.definitions().queue(changed.queue());
+        if (queue != null && queue.type() != QueueType.DELAY) {
+          tally.add(queue, changed.stats());
+        }
+      }
+    }
+    return tally;
   }
 }

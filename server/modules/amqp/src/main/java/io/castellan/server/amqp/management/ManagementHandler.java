@@ -62,6 +62,7 @@ final class ManagementHandler implements AutoCloseable {
     survey = new ClusterQuery(broker);
     sampler =
         new StatSampler(survey, timer, broker.clock(), broker.config().statisticsIntervalMs());
+    broker.catalog().listen(sampler::onChange);
     bodyBudget = new Semaphore(broker.config().maxHttpBodySize());
   }
 

@@ -11,11 +11,14 @@ import io.castellan.server.amqp.connection.Connections;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.Definition.TopicLink;
+import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.queue.QueueStats;
 import io.castellan.server.amqp.routing.ExchangeRouter;
+import io.castellan.server.amqp.shard.ShardReport;
 import io.castellan.server.amqp.wire.Tagged;
 import io.castellan.server.health.HealthSource;
 import io.castellan.server.net.BlockingTaskThreadPools;
@@ -28,6 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Tells any member what only this node knows. It does nothing until it is asked. Thread-safe. */
@@ -54,7 +59,24 @@ final class NodeReporter {
 
   record OwnedQueue(long id, QueueStats stats) {}
 
-  record QueueReport(List<OwnedQueue> queues) {}
+  record QueueReport(List<OwnedQueue> queues) {
+    Map<Long, QueueStats> byId() {
+      return queues.stream().collect(Collectors.toMap(OwnedQueue::id, OwnedQueue::stats));
+    }
+  }
+
+  /**
+   * The sums of a node's queues, and those that have changed.
+   *
+   * @param cursor asks the same run of the node for the changes after these
+   */
+  record QueueChanges(long cursor, List<ShardReport> shards) {
+    /** The cursor that asks for every queue. */
+    static final long ALL = Long.MIN_VALUE;
+
+    /** The cursor that asks only for the sums. */
+    static final long NONE = Long.MAX_VALUE;
+  }
 
   record ActiveConsumers(List<Long> ids) {}
 
@@ -77,6 +99,8 @@ final class NodeReporter {
       PeerService.of("report-node", Boolean.class, NodeReport.class);
   static final PeerService<Boolean, QueueReport> QUEUES =
       PeerService.of("report-queues", Boolean.class, QueueReport.class);
+  static final PeerService<Long, QueueChanges> CHANGES =
+      PeerService.of("report-queue-changes", Long.class, QueueChanges.class);
   static final PeerService<Filter, ConnectionReport> CONNECTIONS =
       PeerService.of("report-connections", Filter.class, ConnectionReport.class);
 
@@ -119,6 +143,7 @@ final class NodeReporter {
         ACTIVE,
         (link, unused) -> broker.shards().activeConsumers().thenApply(ActiveConsumers::new));
     peers.serve(QUEUES, (link, unused) -> queues());
+    peers.serve(CHANGES, (link, cursor) -> changes(cursor));
     peers.serve(
         CONNECTIONS,
         (link, filter) ->
@@ -202,34 +227,56 @@ final class NodeReporter {
     return broker
         .shards()
         .stats()
-        .thenComposeAsync(
-            owned -> {
-              Map<Long, QueueStats> all = new ConcurrentHashMap<>(owned);
-              return CompletableFuture.allOf(
-                      broker
-                          .definitions()
-                          .all(Queue.class)
-                          .filter(
-                              queue ->
-                                  queue.type() == QueueType.STREAM
-                                      && ClusterQuery.owner(broker, queue)
-                                          == broker.self().brokerId())
-                          .map(
-                              stream ->
-                                  ClusterQuery.stats(broker, stream, STREAM_TIMEOUT_MS)
-                                      .thenAccept(
-                                          stats ->
-                                              stats.ifPresent(
-                                                  known -> all.put(stream.id(), known))))
-                          .toArray(CompletableFuture<?>[]::new))
-                  .thenApply(
-                      unused ->
-                          new QueueReport(
-                              all.entrySet().stream()
-                                  .map(queue -> new OwnedQueue(queue.getKey(), queue.getValue()))
-                                  .toList()));
-            },
+        .thenCombineAsync(
+            streams(broker.definitions().all(Queue.class)),
+            (owned, streams) ->
+                new QueueReport(
+                    Stream.concat(owned.entrySet().stream(), streams.entrySet().stream())
+                        .map(queue -> new OwnedQueue(queue.getKey(), queue.getValue()))
+                        .toList()),
             BlockingTaskThreadPools.cpu());
+  }
+
+  /**
+   * Like {@link #queues}, at no cost for idle queues. Streams are always counted, since Kafka's
+   * clients write to them too.
+   */
+  CompletableFuture<QueueChanges> changes(long cursor) {
+    long next = broker.clock().monotonicMs();
+    Definitions definitions = broker.definitions();
+    Stream<Queue> linked =
+        definitions
+            .all(TopicLink.class)
+            .flatMap(link -> Stream.ofNullable(definitions.queue(link.queueId())));
+    return broker
+        .shards()
+        .reports(cursor)
+        .thenCombineAsync(
+            streams(linked),
+            (shards, streams) ->
+                new QueueChanges(
+                    next,
+                    Stream.concat(shards.stream(), ShardReport.of(definitions, streams).stream())
+                        .toList()),
+            BlockingTaskThreadPools.cpu());
+  }
+
+  /** Counts those of some queues that are streams, and that this node reports. */
+  private CompletableFuture<Map<Long, QueueStats>> streams(Stream<Queue> queues) {
+    Map<Long, QueueStats> all = new ConcurrentHashMap<>();
+    Stream<CompletableFuture<Void>> calls =
+        queues
+            .filter(queue -> queue.type() == QueueType.STREAM)
+            .filter(stream -> ClusterQuery.owner(broker, stream) == broker.self().brokerId())
+            .map(
+                stream ->
+                    ClusterQuery.stats(broker, stream, STREAM_TIMEOUT_MS)
+                        .thenAccept(
+                            stats -> stats.ifPresent(known -> all.put(stream.id(), known))));
+    return CompletableFuture.supplyAsync(
+            () -> calls.toArray(CompletableFuture<?>[]::new), BlockingTaskThreadPools.cpu())
+        .thenCompose(CompletableFuture::allOf)
+        .thenApply(unused -> all);
   }
 
   /** Returns the node's totals, given its open connections. */

@@ -66,7 +66,7 @@ record NodeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
     Definitions definitions = broker.definitions();
     CompletableFuture<Map<Member, NodeReport>> reports =
         caller.isMonitor() ? survey.ask(NodeReporter.NODE, true) : completedFuture(Map.of());
-    StatTotals tally = BlockingWait.result(survey.everything(false));
+    StatTotals tally = BlockingWait.result(survey.totals());
     Predicate<String> visible = vhost -> caller.maySee(definitions, vhost);
     List<String> vhosts =
         caller.isMonitor()

@@ -131,11 +131,14 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
     ManagementJson.add(
         json,
         "message_bytes",
-        stats.readyBytes() + stats.unackedBytes(),
+        stats.messageBytes(),
         "message_bytes_ready",
         stats.readyBytes(),
         "message_bytes_unacknowledged",
         stats.unackedBytes());
+    if (queue.type() == QueueType.QUORUM || stats.dead() > 0) {
+      json.put("messages_dlx", stats.dead()).put("message_bytes_dlx", stats.deadBytes());
+    }
     if (stats.idleSinceMs() > 0
         && broker.clock().wallClockMs() - stats.idleSinceMs() > IDLE_MS
         && stats.consumers() == 0) {

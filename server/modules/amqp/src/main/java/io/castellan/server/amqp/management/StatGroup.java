@@ -58,7 +58,7 @@ enum StatGroup {
   }
 
   static long[] lengths(QueueStats queue) {
-    return new long[] {queue.ready() + queue.unacked(), queue.ready(), queue.unacked()};
+    return new long[] {queue.messages(), queue.ready(), queue.unacked()};
   }
 
   static long[] totals(QueueStats queue) {

@@ -36,6 +36,7 @@ final class StatHistory {
   /** In the order in which they give way. */
   private final Set<StatGroup.Key> kept = new LinkedHashSet<>();
 
+  private Set<StatGroup.Key> lastSampled = Set.of();
   private long firstMs;
   private long previousMs;
   private long lastMs;
@@ -45,9 +46,10 @@ final class StatHistory {
   }
 
   /**
-   * Adds a sample of every object.
+   * Adds a sample, in which objects that have not changed may be missing.
    *
-   * @param exists tells which of the objects without a sample are not to be forgotten
+   * @param exists tells which of the objects without a sample keep their numbers until {@link
+   *     #forget}
    */
   synchronized void record(
       long atMs, Map<StatGroup.Key, long[]> all, Predicate<StatGroup.Key> exists) {
@@ -60,7 +62,8 @@ final class StatHistory {
     previousMs = lastMs;
     lastMs = atMs;
     Predicate<StatGroup.Key> gone = key -> !all.containsKey(key) && !exists.test(key);
-    series.keySet().removeIf(gone);
+    lastSampled.stream().filter(gone).forEach(series::remove);
+    lastSampled = all.keySet();
     kept.removeIf(gone);
     all.forEach(this::record);
   }
@@ -112,6 +115,14 @@ final class StatHistory {
       }
     }
     return ageMs > 60_000 ? 5000 : 1000;
+  }
+
+  synchronized long lastMs() {
+    return lastMs;
+  }
+
+  synchronized void forget(StatGroup.Key key) {
+    series.remove(key);
   }
 
   synchronized void clear() {

@@ -2,8 +2,13 @@ package io.castellan.server.amqp.management;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.castellan.server.amqp.definition.Definition;
+import io.castellan.server.amqp.definition.Definition.Member;
+import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.BlockingTaskThreadPools;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +27,10 @@ final class StatSampler implements AutoCloseable {
   private final long intervalMs;
   private final StatHistory history;
   private final AtomicBoolean sampling = new AtomicBoolean();
+
+  /** Invariant: the history has every change to a queue from before its node's cursor. */
+  private final Map<Member, Long> cursors = new ConcurrentHashMap<>();
+
   private @Nullable ScheduledFuture<?> task;
   private boolean closed;
 
@@ -39,6 +48,7 @@ final class StatSampler implements AutoCloseable {
 
   synchronized void start() {
     if (task == null && !closed) {
+      cursors.clear();
       task =
           timer.scheduleAtFixedRate(
               this::sample,
@@ -50,17 +60,29 @@ final class StatSampler implements AutoCloseable {
 
   private void sample() {
     long atMs = (clock.wallClockMs() + intervalMs / 2) / intervalMs * intervalMs;
-    if (sampling.compareAndSet(false, true)) {
-      completedFuture(true)
-          .thenComposeAsync(survey::everything, BlockingTaskThreadPools.cpu())
+    if (atMs != history.lastMs() && sampling.compareAndSet(false, true)) {
+      if (atMs < history.lastMs()) {
+        cursors.clear(); // The history starts again.
+      }
+      completedFuture(cursors)
+          .thenComposeAsync(survey::sample, BlockingTaskThreadPools.cpu())
           .thenAccept(tally -> history.record(atMs, tally.all(), survey::isQueue))
           .whenComplete(
               (unused, failure) -> {
                 sampling.set(false);
                 if (failure != null) {
+                  cursors.clear();
                   log.debug("Failed to sample the message rates", failure);
                 }
               });
+    }
+  }
+
+  /** Follows the definitions. A sample does not show that an idle queue is gone. */
+  void onChange(@Nullable Definition old, @Nullable Definition now) {
+    if (now == null && old instanceof Queue queue) {
+      history.forget(StatGroup.LENGTHS.of(queue.vhost(), queue.name()));
+      history.forget(StatGroup.QUEUE.of(queue.vhost(), queue.name()));
     }
   }
 

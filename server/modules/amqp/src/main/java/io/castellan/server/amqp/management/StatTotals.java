@@ -39,7 +39,6 @@ final class StatTotals {
   void add(Queue queue, QueueStats stats) {
     add(StatGroup.LENGTHS.of(queue.vhost(), queue.name()), StatGroup.lengths(stats));
     add(StatGroup.QUEUE.of(queue.vhost(), queue.name()), StatGroup.totals(stats));
-    addToVhost(StatGroup.LENGTHS, queue.vhost(), StatGroup.lengths(stats));
   }
 
   /** Returns the sum over objects with the same kind of numbers. */

@@ -46,7 +46,7 @@ record VhostRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
   }
 
   private Function<Vhost, ObjectNode> renderer(ManagementRequest request, boolean single) {
-    StatTotals tally = BlockingWait.result(survey.everything(false));
+    StatTotals tally = BlockingWait.result(survey.totals());
     Rates rates = new Rates(history, request, single);
     ObjectNode states = JsonMappers.object();
     broker

@@ -51,6 +51,16 @@ class StatHistoryTest {
   }
 
   @Test
+  void anIdleObjectIsNotLookedAtUntilItIsForgotten() {
+    record(0, 7, 0);
+    history.record(START_MS + 5000, Map.of(), key -> true);
+    history.record(START_MS + 10_000, Map.of(), key -> false);
+    assertArrayEquals(new long[] {7, 7, 7}, samples(A, 60, 5));
+    history.forget(A);
+    assertArrayEquals(new long[] {0, 0, 0}, samples(A, 60, 5));
+  }
+
+  @Test
   void olderSamplesAreCoarserAndEndAfterADay() {
     long end = 26 * 3600;
     for (long second = 0; second <= end; second += 5) {
