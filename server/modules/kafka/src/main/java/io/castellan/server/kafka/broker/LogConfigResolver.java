@@ -55,7 +55,15 @@ final class LogConfigResolver {
   /** A config can also be written to its znode, so a private topic's records do not rely on it. */
   private static Map<String, String> pinned(String topic, Map<String, String> overrides) {
     Map<String, String> pinned = new HashMap<>(overrides);
-    pinned.put(POLICY, topic.equals("__amqp_definitions") ? "compact" : "delete");
+    if (LogCluster.isDense(topic)) {
+      pinned.put(POLICY, "delete");
+    } else {
+      // A tombstone goes only with the start of the log, after a snapshot. A replica that was away
+      // therefore fetches either the tombstone or the whole log.
+      pinned.put(POLICY, "compact,delete");
+      pinned.put("delete.retention.ms", Long.toString(Long.MAX_VALUE));
+      pinned.put("file.delete.delay.ms", "0");
+    }
     pinned.put("retention.ms", "-1");
     pinned.put("retention.bytes", "-1");
     pinned.put("compression.type", "producer");

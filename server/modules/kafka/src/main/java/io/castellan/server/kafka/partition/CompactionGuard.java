@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Protects a follower's log from which records are removed because later ones replace them: by
- * compaction, or by copying them forward and deleting the start of the log, as AMQP's queues and
+ * compaction, or by copying them forward and deleting the start of the log, as the AMQP server and
  * the share coordinator do. A prefix of such a log may have neither a record nor its replacement.
  *
  * <p>Invariant: an in-sync replica lacks a record only if it has fsynced the replacement. The
@@ -63,9 +63,9 @@ final class CompactionGuard {
       return;
     }
     boolean lacksRecords =
-        copiesForward()
-            ? fromOffset > 0 && fromOffset == log().logStartOffset()
-            : countRecords(batches) < log().logEndOffset() - fromOffset;
+        (copiesForward() && fromOffset > 0 && fromOffset == log().logStartOffset())
+            || (log().config().compact()
+                && countRecords(batches) < log().logEndOffset() - fromOffset);
     // A crash may have interrupted an earlier copy.
     if (lacksRecords || deletedWhilePaused || partition.dataLossHandler().isTailInDoubt()) {
       deletedWhilePaused = false;
@@ -126,10 +126,13 @@ final class CompactionGuard {
     }
     boolean committed = offset < log().highWatermark();
     boolean crashed = partition.dataLossHandler().isTailInDoubt();
-    if (copiesForward()) {
-      // The high watermark is checkpointed before a compaction, but not before a deletion.
-      return log().logStartOffset() > 0
-          && (committed || (crashed && log().config().flushMessages() > 1));
+    // The high watermark is checkpointed before a compaction, but not before a deletion.
+    if (copiesForward()
+        && log().logStartOffset() > 0
+        && (committed || (crashed && log().config().flushMessages() > 1))) {
+      return true;
+    } else if (copiesForward() && !log().config().compact()) {
+      return false;
     }
     // Replacements are in closed segments, unless a copy has been interrupted.
     LogView view = log().view();
@@ -186,7 +189,7 @@ final class CompactionGuard {
 
   private boolean copiesForward() {
     String topic = partition.topicPartition().topic();
-    return LogCluster.isDense(topic) || topic.equals("__share_group_state");
+    return LogCluster.isPrivate(topic) || topic.equals("__share_group_state");
   }
 
   private static long countRecords(ByteBuf batches) {

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.TopicConfig;
@@ -40,5 +41,7 @@ class LogConfigResolverTest {
     assertEquals(-1, config.retentionMs());
     assertEquals(-1, config.retentionBytes());
     assertEquals(policy.equals("compact"), config.compact());
+    assertTrue(config.delete());
+    assertTrue(!config.compact() || config.deleteRetentionMs() == Long.MAX_VALUE);
   }
 }

@@ -137,31 +137,44 @@ class CompactionGuardTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"table", "__amqp_classic", "__share_group_state"})
+  @ValueSource(strings = {"table", "__amqp_classic", "__amqp_definitions", "__share_group_state"})
   void randomHistoriesKeepTheInvariants(String topic) throws Exception {
-    boolean compacts = topic.equals("table");
+    String policy =
+        switch (topic) {
+          case "table" -> "compact";
+          case "__amqp_definitions" -> "compact,delete";
+          default -> "delete";
+        };
+    // As the broker pins it.
+    long flushMessages = topic.equals("__amqp_definitions") ? 1 : Long.MAX_VALUE;
     for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try (ReplicaTrio trio =
           new ReplicaTrio(
               root,
               topic,
-              Map.of("cleanup.policy", compacts ? "compact" : "delete", "segment.bytes", "600"))) {
-        assertDoesNotThrow(new History(trio, compacts, new Random(seed))::run, "seed " + seed);
+              Map.of(
+                  "cleanup.policy",
+                  policy,
+                  "segment.bytes",
+                  "600",
+                  "flush.messages",
+                  Long.toString(flushMessages)))) {
+        assertDoesNotThrow(new History(trio, policy, new Random(seed))::run, "seed " + seed);
       }
     }
   }
 
   private static final class History {
     private final ReplicaTrio trio;
-    private final boolean compacts;
+    private final String policy;
     private final Random random;
 
     /** The model: the table at each end that a log has ever had. */
     private final Map<LeaderEpochEndOffset, Map<String, String>> tables = new HashMap<>();
 
-    History(ReplicaTrio trio, boolean compacts, Random random) {
+    History(ReplicaTrio trio, String policy, Random random) {
       this.trio = trio;
-      this.compacts = compacts;
+      this.policy = policy;
       this.random = random;
     }
 
@@ -193,7 +206,7 @@ class CompactionGuardTest {
     }
 
     private void clean(Replica replica) {
-      if (compacts) {
+      if (policy.equals("compact") || (policy.contains("compact") && random.nextBoolean())) {
         replica.compact();
         return;
       }
