@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.castellan.server.amqp.catalog.Catalog;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.catalog.MemberTracker;
+import io.castellan.server.amqp.catalog.SnapshotPolicy;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition;
@@ -88,6 +89,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   private final Alarms alarms;
   private final DirectReplies directReplies;
   private final TopicBridge bridge;
+  private final ExclusiveQueues.Owners owners = new ExclusiveQueues.Owners(this);
   private final Map<EventLoop, BrokerWorker> workers = new LinkedHashMap<>();
   private final List<BrokerWorker> workerList;
   private final List<Runnable> alarmListeners = new CopyOnWriteArrayList<>();
@@ -139,21 +141,27 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
     control.markVital();
     monitor.markBlocking();
     peers = resources.add(new PeerLinks(cluster));
-    catalog = new Catalog(cluster, peers, control, budget);
-    router = new ExchangeRouter(catalog.definitions());
+    Definitions definitions = new Definitions();
+    router = new ExchangeRouter(definitions);
     members =
         new MemberTracker(
+            cluster, peers, definitions, clock, () -> control.execute(this::onMembersChanged));
+    alarms = new Alarms(config, cluster, budget.budget());
+    catalog =
+        new Catalog(
+            definitions,
             cluster,
             peers,
-            catalog.definitions(),
-            clock,
-            () -> control.execute(this::onMembersChanged));
+            members,
+            control,
+            budget,
+            new SnapshotPolicy(alarms::diskFree));
     membership = new ClusterMembership(self, cluster, peers, catalog, members, control);
-    alarms = new Alarms(config, cluster, budget.budget());
     directReplies = new DirectReplies(cluster, peers, memory);
     shards = resources.add(new Shards(cluster, peers, self, this, budget, clock, onFailure));
     catalog.listen(router::onChange);
     catalog.listen(shards::onChange);
+    catalog.listen(owners::onChange);
     sizeLimit = SizeLimit.of(config.maxMessageSize(), Stream.of(self));
     if (sizeLimit.bytes() < config.maxMessageSize()) {
       log.warn(
@@ -510,6 +518,10 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
 
   public Catalog catalog() {
     return catalog;
+  }
+
+  ExclusiveQueues.Owners owners() {
+    return owners;
   }
 
   public ExchangeRouter router() {

@@ -222,15 +222,12 @@ public final class Topology {
         access.checkExchange(Right.WRITE, requireNonNull(deadLetters.asString()));
       }
       broker.bridge().checkDeclaration(access, wanted);
+      if (wanted.isExclusive()) {
+        requireNonNull(connection).beforeDeclaration();
+      }
       // Create keeps a queue that another client has declared meanwhile. The second pass checks the
       // owner and the arguments against whichever won.
       return submit(new Change.Create(wanted))
-          .whenComplete(
-              (created, failure) -> {
-                if (failure != null && wanted.isExclusive()) {
-                  adoptLater(wanted, requireNonNull(connection));
-                }
-              })
           .thenCompose(created -> declareQueue(access, wanted, connection));
     } else if (broker.config().relaxedRedeclaration()
         && current.type() == QueueType.QUORUM
@@ -239,10 +236,6 @@ public final class Topology {
     } else if (!current.owner().equals(wanted.owner())) {
       throw locked(current);
     } else {
-      if (current.isExclusive()) {
-        // Before the steps that can fail, so that the queue still ends with its connection.
-        requireNonNull(connection).add(current);
-      }
       Arguments.checkEquivalent(current, wanted);
     }
     return broker
@@ -257,22 +250,6 @@ public final class Topology {
                     ? submit(new Change.DeleteQueue(current.id()))
                         .thenCompose(deleted -> declareQueue(access, wanted, connection))
                     : failedFuture(failure));
-  }
-
-  /** A declaration that has timed out may still commit, and its queue must end with its owner. */
-  private void adoptLater(Queue wanted, ExclusiveQueues connection) {
-    broker
-        .syncDefinitions()
-        .whenCompleteAsync(
-            (unused, failure) -> {
-              Queue late = definitions.queue(wanted.vhost(), wanted.name());
-              if (failure != null) {
-                adoptLater(wanted, connection);
-              } else if (late != null && late.owner().equals(wanted.owner())) {
-                connection.add(late);
-              }
-            },
-            worker.loop());
   }
 
   /** Returns the type of a new queue in a vhost, whose definition may not have arrived. */

@@ -30,11 +30,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This node's copy of the definitions, and the way to change them. Thread-safe.
  *
- * <p>Only the control lane changes the copy, and only with committed edits. That includes the
+ * <p>Only the control lane changes the copy, and only with the writer's updates. That includes the
  * writer's own node, which follows the writer like any other.
  */
 public final class Catalog {
@@ -43,8 +45,10 @@ public final class Catalog {
     void onChange(@Nullable Definition old, @Nullable Definition now);
   }
 
+  private static final Logger log = LoggerFactory.getLogger(Catalog.class);
+
   /** How long a change is retried while the definitions have no leader. */
-  private static final long TIMEOUT_MS = 30_000;
+  static final long TIMEOUT_MS = 30_000;
 
   private static final long RETRY_MS = 25;
 
@@ -60,22 +64,39 @@ public final class Catalog {
   private final Lane lane;
   private final StateBudget.Account account;
   private final CatalogWriter writer;
-  private final Definitions definitions = new Definitions();
+  private final Definitions definitions;
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
+  private final List<Runnable> lossListeners = new CopyOnWriteArrayList<>();
   private @Nullable Link following;
   private @Nullable ScheduledTaskHandle retry;
   private volatile Definition.@Nullable Member joined;
   private boolean restating;
 
-  public Catalog(LogCluster cluster, PeerLinks peers, Lane lane, StateBudget.Scope budget) {
+  /** The unlogged period of which the copy has definitions. */
+  private long period = CatalogMark.NONE;
+
+  private long recalledPeriod = CatalogMark.NONE;
+
+  public Catalog(
+      Definitions definitions,
+      LogCluster cluster,
+      PeerLinks peers,
+      MemberTracker members,
+      Lane lane,
+      StateBudget.Scope budget,
+      SnapshotPolicy policy) {
+    this.definitions = definitions;
     this.cluster = cluster;
     this.peers = peers;
     this.lane = lane;
     this.account = budget.open(StateKind.QUEUES);
-    this.writer = new CatalogWriter(cluster, peers, lane, this::follow);
+    this.writer = new CatalogWriter(cluster, peers, members, lane, policy, this::follow);
     peers.serve(
         CatalogWriter.UPDATE,
         (link, update) -> CompletableFuture.supplyAsync(() -> apply(update), lane));
+    peers.serve(
+        PeriodRecall.RECALL,
+        (link, wanted) -> CompletableFuture.supplyAsync(() -> recall(wanted), lane));
   }
 
   public Definitions definitions() {
@@ -84,6 +105,11 @@ public final class Catalog {
 
   public void listen(Listener listener) {
     listeners.add(listener);
+  }
+
+  /** Calls a listener, on the lane, when exclusive queues may have gone without being deleted. */
+  public void onExclusivesLost(Runnable listener) {
+    lossListeners.add(listener);
   }
 
   /** Finds the writer, or becomes it. Runs on the lane, every second and when leaders change. */
@@ -184,42 +210,59 @@ public final class Catalog {
       again.run();
       return;
     }
+    long seen = definitions.revision();
     link.call(CatalogWriter.CHANGE, change)
         .orTimeout(leftMs, TimeUnit.MILLISECONDS)
         .whenCompleteAsync(
             (response, failure) -> {
-              if (failure != null) {
+              // A replaced writer needs no commit to find that there is nothing to do.
+              if (failure != null || response.revision() < seen) {
                 again.run();
               } else if (!response.refusal().isEmpty()) {
                 result.completeExceptionally(
                     new AmqpException(response.code(), response.refusal()));
               } else {
-                awaitVersion(
-                    response.version(), deadlineMs, () -> result.complete(response.changed()));
+                awaitRevision(
+                    response.revision(), deadlineMs, () -> result.complete(response.changed()));
               }
             },
             lane);
   }
 
   /** Waits for a change that the writer did not push here, because this node was not following. */
-  private void awaitVersion(long version, long deadlineMs, Runnable then) {
-    if (definitions.version() >= version || lane.clock().monotonicMs() > deadlineMs) {
+  private void awaitRevision(long revision, long deadlineMs, Runnable then) {
+    if (definitions.revision() >= revision || lane.clock().monotonicMs() > deadlineMs) {
       then.run();
     } else {
       follow();
-      lane.schedule(RETRY_MS, () -> awaitVersion(version, deadlineMs, then));
+      lane.schedule(RETRY_MS, () -> awaitRevision(revision, deadlineMs, then));
     }
+  }
+
+  private PeriodRecall.Recalled recall(long wanted) {
+    recalledPeriod = Math.max(recalledPeriod, wanted);
+    Definition.Member self = joined;
+    Stream<Definition> candidates =
+        wanted != period
+            ? Stream.empty()
+            : Stream.concat(
+                definitions.all(Definition.Queue.class), definitions.all(Definition.Binding.class));
+    return new PeriodRecall.Recalled(
+        self == null ? 0 : self.incarnation(),
+        candidates.filter(definition -> definitions.exclusiveQueueOf(definition) != null).toList());
   }
 
   /** Returns false if earlier edits are missing, which makes the writer send everything. */
   private boolean apply(Update update) {
     List<Edit> edits = update.edits();
-    long have = definitions.version();
-    if (update.version() <= have) {
+    long have = definitions.revision();
+    if (update.period() != CatalogMark.NONE && update.period() <= recalledPeriod) {
+      // Invariant: once a new writer has recalled a period, the old one confirms nothing in it.
+      return false;
+    } else if (update.revision() <= have) {
       return true;
     } else if (update.complete()) {
-      Set<Definition.Key> kept =
-          edits.stream().map(edit -> ((Added) edit).definition().key()).collect(Collectors.toSet());
+      Set<Definition.Key> kept = edits.stream().map(Edit::key).collect(Collectors.toSet());
       Stream<Edit> gone =
           definitions.all().stream()
               .map(Definition::key)
@@ -227,23 +270,34 @@ public final class Catalog {
               .map(Removed::new);
       // Additions come first: one of them may say that an absent queue is lost, not deleted.
       edits = Stream.concat(edits.stream(), gone).toList();
-    } else if (update.version() - edits.size() != have) {
+    } else if (!update.continues(have)) {
       return false;
     }
     List<Runnable> notices = new ArrayList<>();
     for (Edit edit : edits) {
       Definition now = edit instanceof Added added ? added.definition() : null;
-      Definition old =
-          now != null ? definitions.put(now) : definitions.remove(((Removed) edit).key());
+      Definition old = now != null ? definitions.put(now) : definitions.remove(edit.key());
       if (!Objects.equals(old, now)) {
         account.add(heapBytes(now) - heapBytes(old));
         notices.add(() -> listeners.forEach(listener -> listener.onChange(old, now)));
       }
     }
-    // The version moves after the edits. Other threads read without a lock, and would otherwise
-    // take a new queue for a deleted one: its id within the version, but its definition absent.
-    definitions.setVersion(update.version());
+    // Invariant: the revision moves after the edits. Other threads read without a lock, and would
+    // otherwise take a new queue for a deleted one: its id reached, but its definition absent.
+    definitions.setRevision(update.revision());
     notices.forEach(Runnable::run);
+    // Invariant: no client keeps its connection while its exclusive queue vanishes. A new writer
+    // has given the period up if it says so, or if it is of a release that leaves the mark as it
+    // is.
+    if (period != CatalogMark.NONE
+        && update.complete()
+        && (period == CatalogMark.LOST_PERIOD.in(definitions)
+            || period == CatalogMark.PERIOD.in(definitions))) {
+      log.warn(
+          "The other AMQP nodes have restarted without this node's exclusive queues. Closing all connections, so that the clients declare them again");
+      lossListeners.forEach(Runnable::run);
+    }
+    period = update.period();
     return true;
   }
 

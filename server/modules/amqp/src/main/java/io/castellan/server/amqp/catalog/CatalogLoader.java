@@ -6,6 +6,7 @@ import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.ChangeRules;
 import io.castellan.server.amqp.definition.ChangeRules.Edit;
 import io.castellan.server.amqp.definition.Definition;
+import io.castellan.server.amqp.definition.Definition.TopicLink;
 import io.castellan.server.amqp.definition.Definition.TopicPermission;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.LostRecords;
@@ -43,9 +44,10 @@ final class CatalogLoader {
    *
    * @param edits what must be remembered of unreadable records
    */
-  record Loaded(Definitions definitions, List<Edit> edits) {}
+  record Loaded(Definitions definitions, LiveRecords live, List<Edit> edits) {}
 
   private final Definitions definitions = new Definitions();
+  private final LiveRecords live = new LiveRecords();
   private final List<Edit> edits = new ArrayList<>();
 
   /** The offsets of the records that are unreadable, and the latest of their keys. */
@@ -59,16 +61,26 @@ final class CatalogLoader {
   static Loaded load(RecordLog records, RecordLog.State state) throws IOException {
     CatalogLoader loader = new CatalogLoader();
     long end = state.endOffset();
+    long count = 0;
     for (long offset = state.startOffset(); offset < end; ) {
       List<RecordLog.Entry> entries = records.read(offset, end, READ_BYTES);
       entries.forEach(loader::replay);
+      count += entries.size();
       offset = entries.isEmpty() ? end : entries.get(entries.size() - 1).offset() + 1;
     }
     loader.definitions.setVersion(end);
+    long start = state.startOffset();
+    if (start == 0 && count < end) {
+      // An older release has compacted the log, and has given its tombstones a time to expire.
+      loader.live.requestSnapshot();
+    } else if (start > CatalogMark.SNAPSHOT.in(loader.definitions)) {
+      // Invariant: a part of a snapshot never passes for all definitions. A forced recovery can
+      // elect a replica that was still fetching one.
+      loader.destroyed.add(new LostRecords(start - 1, start - 1));
+    }
     loader.forgetRecoveredQueues();
-    loader.unreadable.forEach(loader::onUnreadable);
-    loader.destroyed.forEach(loader::onDestroyed);
-    return new Loaded(loader.definitions, loader.edits);
+    loader.noteLosses();
+    return new Loaded(loader.definitions, loader.live, loader.edits);
   }
 
   private void replay(RecordLog.Entry entry) {
@@ -86,11 +98,16 @@ final class CatalogLoader {
       }
       return;
     }
+    byte[] value = entry.value();
+    live.add(
+        key,
+        entry,
+        value != null && (definition == null || value.length > VALUES.toBytes(definition).length));
     unreadable.remove(key);
     definitions.remove(key);
     if (definition != null) {
       definitions.put(definition);
-    } else if (entry.value() != null) {
+    } else if (value != null) {
       unreadable.put(key, entry.offset());
     }
   }
@@ -109,10 +126,28 @@ final class CatalogLoader {
    */
   private void forgetRecoveredQueues() {
     for (Definition.Queue queue : definitions.all(Definition.Queue.class).toList()) {
-      Definition note = new LostRecords(queue.id() - 1, queue.id() - 1).toParameter();
+      Definition note = LostRecords.ofQueue(queue.id()).toParameter();
       if (note.equals(definitions.get(note.key()))) {
         apply(new Change.Delete(note.key()));
       }
+    }
+  }
+
+  private void noteLosses() {
+    int before = edits.size();
+    unreadable.forEach(this::onUnreadable);
+    destroyed.forEach(this::onDestroyed);
+    if (edits.size() > before) {
+      // Invariant: a lost record deletes no messages. A snapshot's copy is not at the offset that
+      // its queue's id tells, so any absent stream may be lost. Shards wait for a QueueDeletion.
+      for (TopicLink link : definitions.all(TopicLink.class).toList()) {
+        if (definitions.isDeleted(link.queueId())) {
+          apply(new Change.Put(LostRecords.ofQueue(link.queueId()).toParameter()));
+        }
+      }
+    }
+    if (definitions.areLoginsLocked()) {
+      log.error("AMQP logins are locked because {}", LostRecords.LOCK_REASON);
     }
   }
 
@@ -135,11 +170,8 @@ final class CatalogLoader {
   private void onDestroyed(LostRecords range) {
     if (apply(new Change.Put(range.toParameter()))) {
       apply(new Change.Put(LostRecords.LOCK));
-    }
-    if (definitions.areLoginsLocked()) {
       log.error(
-          "AMQP logins are locked because {} firstOffset={} lastOffset={}",
-          LostRecords.LOCK_REASON,
+          "Records of the AMQP definitions are lost. Check the disk firstOffset={} lastOffset={}",
           range.firstOffset(),
           range.lastOffset());
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 
 /** The topics in which the AMQP server keeps its state. */
 public enum InternalTopic {
-  /** A replica that is down for longer than its tombstones are kept, 90 days, misses deletions. */
+  /** Older releases rely on this compaction. The broker adds the settings that snapshots need. */
   DEFINITIONS(
       "__amqp_definitions",
       1,

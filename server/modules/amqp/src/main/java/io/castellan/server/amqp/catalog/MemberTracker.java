@@ -11,6 +11,7 @@ import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.peer.Link;
 import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
+import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.amqp.wire.Tagged;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.LogCluster;
@@ -246,6 +247,16 @@ public final class MemberTracker {
       behindSinceMs = clock.monotonicMs();
     }
     return clock.monotonicMs() - behindSinceMs > MAX_BEHIND_MS;
+  }
+
+  /** Returns the link on which a member's run calls this node, or null if it has not been heard. */
+  @Nullable Link linkFrom(Member member) {
+    Heard last = heard.get(member.brokerId());
+    // The beats of release 0.3 do not name their run.
+    return last != null
+            && (member.level() == FormatLevel.BASE || last.beat.incarnation == member.incarnation())
+        ? last.link
+        : null;
   }
 
   /** Returns all members by broker id. */

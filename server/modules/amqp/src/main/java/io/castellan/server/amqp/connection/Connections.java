@@ -60,6 +60,7 @@ public final class Connections {
   public Connections(AmqpBroker broker) {
     this.broker = broker;
     broker.onAlarm(() -> forEach(AmqpConnection::onAlarm));
+    broker.catalog().onExclusivesLost(() -> close(info -> true, "exclusive queues were lost"));
     broker
         .catalog()
         .listen(

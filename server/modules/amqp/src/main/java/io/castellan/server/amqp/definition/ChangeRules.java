@@ -21,11 +21,18 @@ import java.util.stream.Stream;
 
 /** Applies changes to the writer's definitions, and keeps every reference between them valid. */
 public final class ChangeRules {
-  /** One record of the definitions' log. */
-  public sealed interface Edit {}
+  /** What becomes of one definition. */
+  public sealed interface Edit {
+    Definition.Key key();
+  }
 
   @WireId("Added")
-  public record Added(Definition definition) implements Edit {}
+  public record Added(Definition definition) implements Edit {
+    @Override
+    public Definition.Key key() {
+      return definition.key();
+    }
+  }
 
   @WireId("Removed")
   public record Removed(Definition.Key key) implements Edit {}
@@ -40,9 +47,11 @@ public final class ChangeRules {
           "amq.match", "headers");
 
   private final Definitions definitions;
+  private final boolean unlogged;
   private final List<Edit> edits = new ArrayList<>();
 
-  private ChangeRules(Definitions definitions) {
+  private ChangeRules(Definitions definitions, boolean unlogged) {
+    this.unlogged = unlogged;
     this.definitions = definitions;
   }
 
@@ -52,7 +61,12 @@ public final class ChangeRules {
    * @throws AmqpException if the change is refused, in which case nothing has changed
    */
   public static List<Edit> apply(Definitions definitions, Change change) {
-    ChangeRules rules = new ChangeRules(definitions);
+    return apply(definitions, change, false);
+  }
+
+  /** With {@code unlogged}, the version stays, and a new queue gets the id of the next revision. */
+  public static List<Edit> apply(Definitions definitions, Change change, boolean unlogged) {
+    ChangeRules rules = new ChangeRules(definitions, unlogged);
     if (change instanceof Change.Create create) {
       rules.add(create.definition(), false);
     } else if (change instanceof Change.Put put) {
@@ -71,8 +85,17 @@ public final class ChangeRules {
     } else if (change instanceof Change.Down down) {
       rules.endRun(down.member());
     }
-    definitions.setVersion(definitions.version() + rules.edits.size());
+    if (!unlogged && !rules.edits.isEmpty()) {
+      definitions.setVersion(definitions.version() + rules.edits.size());
+    }
     return rules.edits;
+  }
+
+  public static boolean isAboutMembers(Change change) {
+    return change instanceof Change.Join
+        || change instanceof Change.Down
+        || (change instanceof Change.Put put && put.definition() instanceof Member)
+        || (change instanceof Change.Delete delete && delete.key().kind().equals(Member.KIND));
   }
 
   /** Refuses a deletion whose condition does not hold. */
@@ -92,7 +115,8 @@ public final class ChangeRules {
     checkReferences(definition);
     Definition added =
         definition instanceof Queue queue
-            ? queue.withId(definitions.version() + edits.size() + 1)
+            ? queue.withId(
+                unlogged ? definitions.nextUnloggedId() : definitions.version() + edits.size() + 1)
             : definition;
     definitions.put(added);
     edits.add(new Added(added));
@@ -124,6 +148,11 @@ public final class ChangeRules {
           definitions.exchange(vhost, exchange) != null,
           Definition.describe("exchange", vhost, exchange));
     } else if (definition instanceof Queue queue) {
+      // Nothing would delete a queue that arrives after its node's next start.
+      Member home = definitions.member(queue.shard().node());
+      require(
+          home == null || Math.abs(home.incarnation()) == queue.shard().incarnation(),
+          "node for this queue");
       long limit = definitions.limit(vhost, "", "max-queues");
       if (definitions.queueCount(vhost) >= limit) {
         throw new AmqpException(
@@ -161,9 +190,14 @@ public final class ChangeRules {
 
   private Stream<? extends Definition> dependents(Definition removed) {
     if (removed instanceof Vhost vhost) {
-      return definitions.all().stream().filter(other -> other.vhost().equals(vhost.name()));
+      // Bindings go with their ends, unless those have been lost.
+      Stream<Definition> candidates =
+          definitions.hasLostRecords()
+              ? definitions.all().stream()
+              : Stream.concat(definitions.unindexed(), definitions.queues(vhost.name()).stream());
+      return candidates.filter(other -> other.vhost().equals(vhost.name()));
     } else if (removed instanceof User user) {
-      return definitions.all().stream().filter(other -> other.user().equals(user.name()));
+      return definitions.unindexed().filter(other -> other.user().equals(user.name()));
     } else if (removed instanceof Member member) {
       return localQueues(member);
     } else if (removed instanceof Binding binding) {

@@ -166,7 +166,7 @@ public sealed interface Definition {
    * A queue.
    *
    * @param id assigned at creation, and never reused: the version of the definitions that first had
-   *     this queue
+   *     this queue, or a number above all versions if its declaration was not logged
    * @param owner the id of the connection to which the queue is exclusive, or an empty string
    */
   @WireId("Queue")
@@ -359,6 +359,8 @@ public sealed interface Definition {
       @Tagged(1) int level,
       @Tagged(3) long maxMessageBytes)
       implements Definition {
+    static final String KIND = "member";
+
     /** Describes a node of this release. */
     public Member(int brokerId, String name, long incarnation) {
       this(brokerId, name, incarnation, FormatLevel.CURRENT, 0);
@@ -374,7 +376,7 @@ public sealed interface Definition {
     }
 
     public static Key key(int brokerId) {
-      return Key.of("member", Integer.toString(brokerId));
+      return Key.of(KIND, Integer.toString(brokerId));
     }
 
     @Override

@@ -28,6 +28,12 @@ public final class Definitions {
   /** The version before any definitions are known. */
   public static final long UNKNOWN = -1;
 
+  private static final int SEQUENCE_BITS = 20;
+  public static final int MAX_SEQUENCE = (1 << SEQUENCE_BITS) - 1;
+
+  /** A queue whose declaration was not logged has this plus a revision as its id. */
+  private static final long UNLOGGED_IDS = 1L << 62;
+
   private final Map<Definition.Key, Definition> all = new ConcurrentHashMap<>();
   private final Map<Class<?>, Map<Definition.Key, Definition>> byKind = new ConcurrentHashMap<>();
   private final Map<String, Map<String, Queue>> queuesByVhost = new ConcurrentHashMap<>();
@@ -35,15 +41,37 @@ public final class Definitions {
   private final Map<Definition.Key, Set<Binding>> bySource = new ConcurrentHashMap<>();
   private final Map<Definition.Key, Set<Binding>> byDestination = new ConcurrentHashMap<>();
   private final Map<Definition.Key, LostRecords> lost = new ConcurrentHashMap<>();
-  private volatile long version = UNKNOWN;
+  private volatile long revision = revision(UNKNOWN, 0);
 
   /** Returns the offset in the definitions' log up to which every change has been applied. */
   public long version() {
-    return version;
+    return revision >> SEQUENCE_BITS;
   }
 
   public void setVersion(long version) {
-    this.version = version;
+    revision = revision(version, 0);
+  }
+
+  /** Returns the number of changes after the version, which the log does not have. */
+  public int sequence() {
+    return (int) (revision & MAX_SEQUENCE);
+  }
+
+  /** Returns the version and the sequence as one number, which grows with every change. */
+  public long revision() {
+    return revision;
+  }
+
+  public static long revision(long version, int sequence) {
+    return version << SEQUENCE_BITS | sequence;
+  }
+
+  public void setRevision(long revision) {
+    this.revision = revision;
+  }
+
+  long nextUnloggedId() {
+    return UNLOGGED_IDS + revision + 1;
   }
 
   public @Nullable Definition get(Definition.Key key) {
@@ -57,6 +85,24 @@ public final class Definitions {
   /** Returns the definitions of one kind, in no order. The queues include the hidden ones. */
   public <T extends Definition> Stream<T> all(Class<T> kind) {
     return byKind.getOrDefault(kind, Map.of()).values().stream().map(kind::cast);
+  }
+
+  /** Returns all but the queues and bindings, which may be many, and have indexes. */
+  Stream<Definition> unindexed() {
+    return byKind.entrySet().stream()
+        .filter(kind -> kind.getKey() != Queue.class && kind.getKey() != Binding.class)
+        .flatMap(kind -> kind.getValue().values().stream());
+  }
+
+  Collection<Queue> queues(String vhost) {
+    return queuesByVhost.getOrDefault(vhost, Map.of()).values();
+  }
+
+  /** Returns the exclusive queue that a definition is, or that it binds. Otherwise null. */
+  public @Nullable Queue exclusiveQueueOf(Definition definition) {
+    Definition target =
+        definition instanceof Binding binding ? get(binding.destinationKey()) : definition;
+    return target instanceof Queue queue && queue.isExclusive() ? queue : null;
   }
 
   public @Nullable Vhost vhost(String name) {
@@ -87,7 +133,7 @@ public final class Definitions {
    * Returns whether a queue is known to be gone, rather than lost, or newer than these definitions.
    */
   public boolean isDeleted(long queueId) {
-    return queueId <= version
+    return (queueId < UNLOGGED_IDS ? queueId <= version() : queueId < nextUnloggedId())
         && !queuesById.containsKey(queueId)
         && (lost.isEmpty() || lost.values().stream().noneMatch(range -> range.mayDefine(queueId)));
   }
@@ -102,7 +148,7 @@ public final class Definitions {
   }
 
   public int queueCount(String vhost) {
-    return queuesByVhost.getOrDefault(vhost, Map.of()).size();
+    return queues(vhost).size();
   }
 
   public @Nullable TopicLink topicLink(long queueId) {

@@ -20,6 +20,11 @@ public record LostRecords(long firstOffset, long lastOffset) {
 
   private static final String COMPONENT = "lost-records";
 
+  /** Returns the record that first defined a queue. */
+  public static LostRecords ofQueue(long id) {
+    return new LostRecords(id - 1, id - 1);
+  }
+
   static @Nullable LostRecords of(Definition definition) {
     return definition instanceof Parameter stored
             && stored.vhost().equals(Parameter.INTERNAL)

@@ -11,7 +11,10 @@ public final class FormatLevel {
   /** The first level that reads {@link Tagged} fields. */
   public static final int TAGGED = 1;
 
-  public static final int CURRENT = TAGGED;
+  /** The first level whose definitions have snapshots and unlogged periods. */
+  public static final int SNAPSHOTS = 2;
+
+  public static final int CURRENT = SNAPSHOTS;
 
   private FormatLevel() {}
 }

@@ -21,6 +21,8 @@ import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.MemoryLog;
 import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Change;
+import io.castellan.server.amqp.definition.ChangeRules.Added;
+import io.castellan.server.amqp.definition.ChangeRules.Edit;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Member;
@@ -188,6 +190,42 @@ class CatalogTest {
 
     submit(0, new Change.Put(asOldNodeReads(new Member(2, "old", 1)))).get();
     assertEquals(FormatLevel.BASE, on(0).level());
+  }
+
+  @Test
+  void exclusiveQueueKeepsItsMessagesAndBindingsWhenTheWriterChanges() throws Exception {
+    cluster.start(1, Map.of());
+    Await.strictly("a second replica", () -> log.placement().isr().size() == 2);
+    int writer = log.placement().leader();
+    int other = 1 - writer;
+    try (Connection connection = cluster.connect(other)) {
+      Channel channel = connection.createChannel();
+      channel.queueDeclare("own", false, true, false, null);
+      channel.queueBind("own", "amq.fanout", "");
+      channel.basicPublish("amq.fanout", "", null, new byte[1]);
+      cluster.stop(writer);
+      cluster.start(writer, Map.of());
+      try (Connection publisher = cluster.connect(writer)) {
+        publisher.createChannel().basicPublish("amq.fanout", "", null, new byte[1]);
+      }
+      Await.strictly("both messages", () -> channel.messageCount("own") == 2);
+    }
+    assertNull(on(writer).queue("/", "own"));
+  }
+
+  @Test
+  void writerOfAnOlderReleaseThatLacksExclusiveQueuesClosesTheConnections() throws Exception {
+    Connection connection = cluster.connect(0);
+    connection.createChannel().queueDeclare("own", false, true, false, null);
+    List<Edit> logged =
+        on(0).all().stream()
+            .filter(kept -> !(kept instanceof Queue))
+            .<Edit>map(Added::new)
+            .toList();
+    Link link = cluster.server(0).broker().peers().link(0);
+    link.call(CatalogWriter.UPDATE, new CatalogWriter.Update(on(0).version() + 1, true, logged))
+        .get();
+    Await.strictly("the closed connection", () -> !connection.isOpen());
   }
 
   @Test

@@ -1,0 +1,296 @@
+package io.castellan.server.amqp.catalog;
+
+import static io.castellan.server.amqp.catalog.CatalogLoader.KEYS;
+import static io.castellan.server.amqp.catalog.CatalogLoader.VALUES;
+import static io.castellan.server.amqp.catalog.CatalogMark.NONE;
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.server.amqp.catalog.CatalogWriter.Update;
+import io.castellan.server.amqp.definition.Change;
+import io.castellan.server.amqp.definition.ChangeRules;
+import io.castellan.server.amqp.definition.ChangeRules.Added;
+import io.castellan.server.amqp.definition.ChangeRules.Edit;
+import io.castellan.server.amqp.definition.ChangeRules.Removed;
+import io.castellan.server.amqp.definition.Definition;
+import io.castellan.server.amqp.definition.Definition.Binding;
+import io.castellan.server.amqp.definition.Definition.Exchange;
+import io.castellan.server.amqp.definition.Definition.Member;
+import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.amqp.definition.LostRecords;
+import io.castellan.server.amqp.wire.FormatLevel;
+import io.castellan.server.logs.RecordLog;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The writer's definitions, with the changes that are not committed yet. It turns changes into
+ * records for the log and updates for the nodes, and does no I/O.
+ */
+final class CatalogState {
+  /**
+   * Records that are appended together, and what is due once they are committed.
+   *
+   * @param startOffset the log needs no record before this one
+   */
+  record Batch(List<RecordLog.Entry> records, long bytes, Update update, long startOffset) {
+    static Batch of(Update update) {
+      return new Batch(List.of(), 0, update, 0);
+    }
+  }
+
+  private static final int MAX_PADDING = 50_000;
+
+  /**
+   * The tombstone of an unused key. In an update, it stands for any record that changes nothing.
+   */
+  private static final Edit NO_OP = new Removed(new Definition.Key("term", List.of()));
+
+  private final Definitions latest;
+  private final LiveRecords live;
+  private final SnapshotPolicy policy;
+  private final Consumer<Batch> output;
+  private final long firstOffset;
+
+  /** The definitions that the log lacks. A queue comes before its bindings. */
+  private final Set<Definition.Key> unlogged = new LinkedHashSet<>();
+
+  private final List<RecordLog.Entry> records = new ArrayList<>();
+  private final List<Edit> edits = new ArrayList<>();
+  private long bytes;
+  private long endOffset;
+  private long sealedRevision;
+  private long period = NONE;
+  private long periodEnd;
+
+  /** The keys that the snapshot has yet to copy, or null if none is being taken. */
+  private @Nullable Deque<Definition.Key> uncopied;
+
+  private long snapshotStart;
+  private long copiedUntil;
+
+  CatalogState(CatalogLoader.Loaded loaded, SnapshotPolicy policy, Consumer<Batch> output) {
+    this.latest = loaded.definitions();
+    this.live = loaded.live();
+    this.policy = policy;
+    this.output = output;
+    firstOffset = latest.version() - loaded.edits().size();
+    endOffset = firstOffset;
+    log(loaded.edits());
+    // Invariant: no response reveals a record that an earlier leader left uncommitted. Committing
+    // this one commits those too, and every response waits behind it.
+    log(List.of(NO_OP));
+  }
+
+  Definitions latest() {
+    return latest;
+  }
+
+  /**
+   * Applies a change, and returns whether it changed anything.
+   *
+   * @param allFollow whether an unlogged period may begin
+   * @throws AmqpException if the change is refused
+   */
+  boolean apply(Change change, boolean allFollow) {
+    boolean exclusive =
+        change instanceof Change.Create create && mayBeUnlogged(create.definition());
+    if (ChangeRules.isAboutMembers(change)) {
+      // Invariant: the log's members are the runs that have followed its period from the start.
+      endPeriod();
+    } else if (exclusive && allFollow && period == NONE) {
+      period = endOffset;
+      log(CatalogMark.PERIOD.set(period));
+    } else if (latest.sequence() == Definitions.MAX_SEQUENCE) {
+      log(List.of(NO_OP));
+    }
+    boolean addsUnlogged = exclusive && period != NONE;
+    long revision = latest.revision();
+    List<Edit> made = ChangeRules.apply(latest, change, addsUnlogged);
+    if (made.isEmpty()) {
+      return false;
+    } else if (addsUnlogged || made.stream().allMatch(this::removesUnlogged)) {
+      for (Edit edit : made) {
+        if (addsUnlogged) {
+          unlogged.add(edit.key());
+        } else {
+          unlogged.remove(edit.key());
+        }
+      }
+      edits.addAll(made);
+      latest.setRevision(revision + 1);
+    } else {
+      log(made);
+    }
+    // Invariant: a change is in one batch, so a crash keeps all of its edits or none.
+    sealIfFull();
+    return true;
+  }
+
+  private boolean mayBeUnlogged(Definition definition) {
+    // An auto-delete exchange goes with its last binding, also when all nodes restart.
+    return latest.exclusiveQueueOf(definition) != null
+        && !(definition instanceof Binding binding
+            && latest.get(binding.sourceKey()) instanceof Exchange source
+            && source.autoDelete());
+  }
+
+  private boolean removesUnlogged(Edit edit) {
+    return edit instanceof Removed && unlogged.contains(edit.key());
+  }
+
+  /** Logs all that only the nodes' memory has, if an unlogged period is open. */
+  void endPeriod() {
+    if (CatalogMark.PERIOD.in(latest) == NONE) {
+      return;
+    }
+    for (Definition.Key key : List.copyOf(unlogged)) {
+      copy(key);
+      sealIfFull();
+    }
+    // Invariant: a log without this mark has every definition, so it goes after the copies.
+    log(new Change.Delete(CatalogMark.PERIOD.key()));
+    period = NONE;
+    periodEnd = endOffset;
+  }
+
+  /** Returns the offset after the records that ended the last period. */
+  long periodEnd() {
+    return periodEnd;
+  }
+
+  /**
+   * Ends the period that an earlier writer left open.
+   *
+   * @param recalled a member's exclusive queues and then their bindings, or empty if they are lost
+   */
+  void recover(Optional<List<Definition>> recalled) {
+    if (recalled.isEmpty()) {
+      log(CatalogMark.LOST_PERIOD.set(CatalogMark.PERIOD.in(latest)));
+    }
+    Set<Long> runs = latest.all(Member.class).map(Member::incarnation).collect(Collectors.toSet());
+    Set<Long> ids = new HashSet<>();
+    // The log may end in changes that the member has not seen. Where they conflict, the log wins.
+    for (Definition definition : recalled.orElse(List.of())) {
+      boolean valid = false;
+      if (definition instanceof Queue queue) {
+        ids.add(queue.id());
+        valid = latest.vhost(queue.vhost()) != null && runs.contains(queue.shard().incarnation());
+      } else if (definition instanceof Binding binding) {
+        Queue queue = latest.exclusiveQueueOf(binding);
+        valid =
+            queue != null && ids.contains(queue.id()) && latest.get(binding.sourceKey()) != null;
+      }
+      if (valid && latest.get(definition.key()) == null) {
+        latest.put(definition);
+        unlogged.add(definition.key());
+      }
+    }
+    endPeriod();
+  }
+
+  /** Pads the log towards a node's version, which may be from records that a recovery gave up. */
+  void overtake(long version) {
+    if (version > latest.version()) {
+      log(new Change.Put(new LostRecords(firstOffset, version - 1).toParameter()));
+    }
+    // Invariant: no node's version goes back, and the ids of its queues are not given out again.
+    log(Collections.nCopies((int) Math.min(MAX_PADDING, version + 1 - latest.version()), NO_OP));
+  }
+
+  /** Begins a snapshot if one is due, and copies one batch at a time, so that changes go on. */
+  void advanceSnapshot(long committedOffset) {
+    if (uncopied == null && policy.isDue(live) && latest.level() >= FormatLevel.SNAPSHOTS) {
+      seal();
+      snapshotStart = endOffset;
+      uncopied = live.beginSnapshot();
+    }
+    Deque<Definition.Key> keys = uncopied;
+    if (keys == null || committedOffset < copiedUntil) {
+      return;
+    }
+    for (long limit = bytes + policy.batchBytes(); bytes < limit && !keys.isEmpty(); ) {
+      Definition.Key key = keys.remove();
+      if (live.contains(key)) {
+        copy(key);
+      }
+    }
+    if (keys.isEmpty()) {
+      // Invariant: every live key has a record between the marked offset and the end of the log.
+      log(CatalogMark.SNAPSHOT.set(snapshotStart));
+      uncopied = null;
+    }
+    copiedUntil = endOffset;
+  }
+
+  /** Logs a key's present value, which the nodes have already. */
+  private void copy(Definition.Key key) {
+    // Invariant: what a newer release has stored is copied byte for byte.
+    byte[] verbatim = unlogged.contains(key) ? null : live.verbatim(key);
+    write(
+        key,
+        verbatim != null ? verbatim : VALUES.toBytes(requireNonNull(latest.get(key))),
+        verbatim != null);
+    edits.add(NO_OP);
+  }
+
+  private void log(Change change) {
+    log(ChangeRules.apply(latest, change));
+  }
+
+  private void log(List<Edit> made) {
+    for (Edit edit : made) {
+      Definition now = edit instanceof Added added ? added.definition() : null;
+      if (now instanceof Binding binding && unlogged.contains(binding.destinationKey())) {
+        // Invariant: the log has both ends of each of its bindings.
+        copy(binding.destinationKey());
+      }
+      write(edit.key(), now == null ? null : VALUES.toBytes(now), false);
+      edits.add(edit);
+    }
+  }
+
+  private void write(Definition.Key key, byte @Nullable [] value, boolean opaque) {
+    RecordLog.Entry entry = new RecordLog.Entry(endOffset++, KEYS.toBytes(key), value);
+    records.add(entry);
+    bytes += LiveRecords.size(entry);
+    live.add(key, entry, opaque);
+    unlogged.remove(key);
+    latest.setVersion(endOffset);
+  }
+
+  private void sealIfFull() {
+    if (bytes >= policy.batchBytes()) {
+      seal();
+    }
+  }
+
+  /** Outputs the edits since the last batch, if there are any. */
+  void seal() {
+    if (!edits.isEmpty()) {
+      Update update =
+          new Update(
+              latest.version(),
+              false,
+              List.copyOf(edits),
+              latest.sequence(),
+              sealedRevision,
+              period);
+      output.accept(
+          new Batch(List.copyOf(records), bytes, update, CatalogMark.SNAPSHOT.in(latest)));
+      records.clear();
+      edits.clear();
+      bytes = 0;
+      sealedRevision = latest.revision();
+    }
+  }
+}
