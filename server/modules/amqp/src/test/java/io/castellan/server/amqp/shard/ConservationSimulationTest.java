@@ -232,6 +232,8 @@ class ConservationSimulationTest {
           accident(setsClockBack);
         } else if (choice < 6) {
           delayJob(!setsClockBack);
+        } else if (choice < 9) {
+          step(950); // Too short to count as downtime, so several timers are overdue at once.
         } else if (choice < 45) {
           useQueue(random.nextInt(NAMES));
         } else {
