@@ -13,6 +13,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.health.HealthSource;
+import io.castellan.server.logs.RecordLog;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.testing.Await;
@@ -71,16 +72,13 @@ class ShardRestartTest {
   @ValueSource(strings = {"classic", "quorum"})
   void noBacklogIsReadAfterAKillOrAStop(String type) throws Exception {
     fill(type);
-    long end =
-        requireNonNull(cluster.broker(0).logCluster().log(shard.topic(), shard.partition()).state())
-            .endOffset();
-    Path checkpoint = cluster.logDir(0).resolve("recovery-point-offset-checkpoint");
+    // The next snapshot is then one of the whole log, and a running node writes it.
+    cluster.stopApp(0);
+    Files.delete(snapshot(0));
+    cluster.start(0);
     Await.until(
         "a snapshot and a recovery point",
-        () ->
-            Files.exists(snapshot(0))
-                && Files.readAllLines(checkpoint)
-                    .contains(shard.topic() + " " + shard.partition() + " " + end));
+        () -> Files.exists(snapshot(0)) && recoveryPoint() >= published);
     publish(1);
     cluster.crash(0);
     Files.deleteIfExists(cluster.logDir(0).resolve(".kafka_cleanshutdown"));
@@ -97,7 +95,12 @@ class ShardRestartTest {
   void aFollowerStartsFromItsOwnSnapshot() throws Exception {
     fill("classic");
     FaultyDisk second = cluster.startOnFaultyDisk(1);
-    Await.strictly("a second replica", () -> Files.exists(snapshot(1)));
+    RecordLog replica = cluster.broker(1).logCluster().log(shard.topic(), shard.partition());
+    Await.until(
+        "a second replica", () -> requireNonNull(replica.state()).committedOffset() >= published);
+    cluster.stopApp(1);
+    Files.deleteIfExists(snapshot(1));
+    assertTrue(startReadsBacklog(1, second));
     cluster.stopApp(1);
     assertFalse(startReadsBacklog(1, second));
     assertAllBut(-1);
@@ -246,6 +249,15 @@ class ShardRestartTest {
 
   private Path snapshot(int node) {
     return cluster.logDir(node).resolve(shard + "/castellan.queues");
+  }
+
+  private long recoveryPoint() throws IOException {
+    String prefix = shard.topic() + " " + shard.partition() + " ";
+    return Files.readAllLines(cluster.logDir(0).resolve("recovery-point-offset-checkpoint"))
+        .stream()
+        .filter(line -> line.startsWith(prefix))
+        .mapToLong(line -> Long.parseLong(line.substring(prefix.length())))
+        .sum();
   }
 
   private List<Path> segments() throws IOException {

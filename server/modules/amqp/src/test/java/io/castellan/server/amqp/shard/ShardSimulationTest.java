@@ -68,6 +68,7 @@ class ShardSimulationTest {
   void everyConfirmedMessageIsAckedOrDeadLetteredAndNoneReturnsAfterItsAck() {
     Long only = Long.getLong("castellan.seed");
     int truncated = 0;
+    int restored = 0;
     for (long seed = only == null ? 0 : only; seed <= (only == null ? 29 : only); seed++) {
       World world = new World(seed);
       try {
@@ -75,9 +76,11 @@ class ShardSimulationTest {
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed, e);
       }
+      restored += world.log.snapshots().loads;
       truncated += world.log.state().startOffset() > 0 ? 1 : 0;
     }
     assertTrue(only != null || truncated > 0, "no run deleted a part of the log");
+    assertTrue(only != null || restored > 0, "no replica started from a snapshot");
   }
 
   @Test
@@ -119,6 +122,32 @@ class ShardSimulationTest {
     world.pass(1000);
     assertEquals(20, world.stats(PARKED).ready());
     assertTrue(world.log.lowestRead >= committed);
+  }
+
+  @Test
+  void aSnapshotOfBlocksThatAnElectionHasLostIsNotUsed() {
+    World world = new World(0);
+    world.publish(2, MIB, PARKED);
+    long kept = world.log.state().endOffset();
+    world.publish(3, MIB, PARKED);
+    world.pass(5000);
+    world.log.diverge((int) kept);
+    world.restart();
+    assertEquals(1, world.log.snapshots().loads);
+    assertEquals(2, world.stats(PARKED).ready());
+  }
+
+  @Test
+  void aLogThatIsNeverQuietHasABoundedTail() {
+    World world = new World(0);
+    for (int i = 0; i < 24; i++) {
+      world.sessions.get(0).publish(MIB, List.of(PARKED));
+      world.pass(150);
+    }
+    world.log.blocksRead = 0;
+    world.restart();
+    assertEquals(24, world.stats(PARKED).ready());
+    assertTrue(world.log.blocksRead <= 16);
   }
 
   @Test
@@ -379,7 +408,7 @@ class ShardSimulationTest {
           SHARD, log, lane, this, StateBudget.unlimited(), new ShardCleaner.Turn(), () -> true);
     }
 
-    /** Lets a replica take over that has nothing but the log. */
+    /** Lets a replica take over that has nothing but the log and its snapshot. */
     void replaceLeader() {
       sessions.forEach(Session::breakLink);
       log.failOver(random);
@@ -453,6 +482,10 @@ class ShardSimulationTest {
       publish(10, 20_000, PARKED, 1);
       for (int i = 0; i < STEPS; i++) {
         Session session = sessions.get(random.nextInt(sessions.size()));
+        if (i % 100 == 99) {
+          log.snapshots().verify();
+          lane.execute(shard::snapshot);
+        }
         int choice = random.nextInt(300);
         if (choice == 0) {
           log.failOver(random);

@@ -89,7 +89,7 @@ class ShardSnapshotTest {
     assertThrows(IOException.class, () -> decode(List.of(part), 5));
   }
 
-  private static StateBudget.Account account() {
+  static StateBudget.Account account() {
     return StateBudget.unlimited().open(StateKind.MESSAGES);
   }
 
@@ -99,7 +99,7 @@ class ShardSnapshotTest {
     return parts;
   }
 
-  private static ShardStore decode(List<byte[]> parts, long startOffset) throws IOException {
+  static ShardStore decode(List<byte[]> parts, long startOffset) throws IOException {
     ShardSnapshot.Decoder decoder = new ShardSnapshot.Decoder(startOffset, account());
     for (byte[] part : parts) {
       decoder.accept(part);

@@ -24,6 +24,7 @@ final class SimulatedLog implements RecordLog {
   private final Deque<Consumer<Boolean>> uncommitted = new ArrayDeque<>();
   private final Executor reader;
   private final List<Integer> epochs = new ArrayList<>();
+  private final SimulatedSnapshots snapshots = new SimulatedSnapshots(this);
   private int epoch;
   private boolean following;
   private long committedOffset;
@@ -106,6 +107,15 @@ final class SimulatedLog implements RecordLog {
         .skip(startOffset)
         .mapToLong(entry -> requireNonNull(entry.value()).length)
         .sum();
+  }
+
+  List<Entry> blocksFrom(long offset) {
+    return entries.subList((int) offset, entries.size());
+  }
+
+  @Override
+  public SimulatedSnapshots snapshots() {
+    return snapshots;
   }
 
   @Override

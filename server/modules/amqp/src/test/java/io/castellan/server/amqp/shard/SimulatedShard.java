@@ -46,6 +46,7 @@ final class SimulatedShard implements Link {
   private long lastOp;
   private long lastSent;
   private int attempt;
+  private int steps;
   private int owedWindow;
   private boolean attaching;
   private boolean attached;
@@ -64,8 +65,9 @@ final class SimulatedShard implements Link {
             id, log, lane, host, StateBudget.unlimited(), new ShardCleaner.Turn(), () -> true);
   }
 
-  /** Elects this replica again, or one that has nothing but the log. */
+  /** Elects this replica again, or one that has nothing but the log and its snapshot. */
   void failOver(Random random) {
+    log.snapshots().verify();
     log.failOver(random);
     detach();
     if (random.nextBoolean()) {
@@ -112,6 +114,9 @@ final class SimulatedShard implements Link {
     transmit();
     log.commit(commits);
     lane.execute(shard::tick);
+    if (++steps % 50 == 0) {
+      lane.execute(shard::snapshot);
+    }
     while (lane.runOnce() > 0) {
       while (!reads.isEmpty()) {
         reads.remove().run();
