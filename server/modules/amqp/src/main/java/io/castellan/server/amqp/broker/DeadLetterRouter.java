@@ -2,6 +2,7 @@ package io.castellan.server.amqp.broker;
 
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.DeathReason;
@@ -11,19 +12,25 @@ import io.castellan.server.amqp.routing.ExchangeRouter;
 import io.castellan.server.amqp.shard.Forwarding;
 import io.castellan.server.amqp.shard.Forwarding.Result;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /**
  * Republishes what queues forward, and knows which targets are stalled. It belongs to a worker's
  * loop.
  */
 final class DeadLetterRouter {
+  /**
+   * A queue with {@code reject-publish-dlx} makes a dead letter of every offer that it refuses. So
+   * it gets the same message again only after this long, as in RabbitMQ.
+   */
+  private static final long OVERFLOW_RETRY_MS = 180_000;
+
   /** What stalls as a whole: a shard, or a stream. */
   private record Target(ShardId shard, long stream) {
     static Target of(Queue queue) {
@@ -82,11 +89,19 @@ final class DeadLetterRouter {
   private void send(
       Forwarding deadLetter, Message message, List<Queue> routed, Consumer<Result> whenDone) {
     List<Queue> queues = routed.stream().filter(broker.bridge()::acceptsForwarded).toList();
-    Map<Target, List<Queue>> targets =
-        queues.stream()
-            .filter(queue -> !deadLetter.storedIn().contains(queue.id()))
-            .collect(Collectors.groupingBy(Target::of));
     long nowMs = broker.clock().monotonicMs();
+    Map<Target, List<Queue>> targets = new HashMap<>();
+    boolean postponed = false;
+    for (Queue queue : queues) {
+      long dueMs = deadLetter.nextOfferMs().getOrDefault(queue.id(), nowMs);
+      if (dueMs == Forwarding.STORED_THERE) {
+        continue;
+      } else if (dueMs > nowMs && isRetried(deadLetter)) {
+        postponed = true;
+      } else {
+        targets.computeIfAbsent(Target.of(queue), first -> new ArrayList<>()).add(queue);
+      }
+    }
     if (deadLetter.deferring().get()
         || targets.keySet().stream().anyMatch(target -> isStalled(target, nowMs))) {
       deadLetter.deferring().set(true);
@@ -100,13 +115,22 @@ final class DeadLetterRouter {
     for (List<Queue> together : targets.values()) {
       if (deadLetter.settings().deadLettersAtLeastOnce()) {
         // A refusal does not name its queue, and only that queue must get the dead letter again.
-        together.forEach(
-            queue -> enqueue(List.of(queue), message, deadLetter.storedIn(), nowMs, all));
+        together.forEach(queue -> enqueue(List.of(queue), message, deadLetter, nowMs, all));
       } else {
-        enqueue(together, message, deadLetter.storedIn(), nowMs, all);
+        enqueue(together, message, deadLetter, nowMs, all);
       }
     }
-    all.done(true);
+    all.done(!postponed);
+  }
+
+  private static boolean isRetried(Forwarding deadLetter) {
+    return deadLetter.orphan() || deadLetter.settings().deadLettersAtLeastOnce();
+  }
+
+  private boolean forwardsRefused(Queue queue) {
+    QueueSettings settings = QueueSettings.of(broker.definitions(), queue);
+    return settings.overflow() == QueueSettings.Overflow.REJECT_PUBLISH_DLX
+        && settings.deadLetterExchange() != null;
   }
 
   private boolean isStalled(Target target, long nowMs) {
@@ -115,7 +139,7 @@ final class DeadLetterRouter {
   }
 
   private void enqueue(
-      List<Queue> queues, Message message, Set<Long> storedIn, long nowMs, Confirm all) {
+      List<Queue> queues, Message message, Forwarding deadLetter, long nowMs, Confirm all) {
     Target target = Target.of(queues.get(0));
     Deque<Long> sentMs = unconfirmed.computeIfAbsent(target, first -> new ArrayDeque<>());
     sentMs.add(nowMs);
@@ -127,8 +151,12 @@ final class DeadLetterRouter {
               if (sentMs.isEmpty()) {
                 unconfirmed.remove(target);
               }
-              if (ok) {
-                queues.forEach(queue -> storedIn.add(queue.id()));
+              for (Queue queue : queues) {
+                if (ok) {
+                  deadLetter.nextOfferMs().put(queue.id(), Forwarding.STORED_THERE);
+                } else if (isRetried(deadLetter) && forwardsRefused(queue)) {
+                  deadLetter.nextOfferMs().put(queue.id(), nowMs + OVERFLOW_RETRY_MS);
+                }
               }
               all.done(ok);
             });

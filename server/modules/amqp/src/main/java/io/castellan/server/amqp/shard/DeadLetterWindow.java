@@ -47,8 +47,8 @@ final class DeadLetterWindow {
     final AtomicBoolean deferring = new AtomicBoolean();
     final List<Entry> deferred = new ArrayList<>();
 
-    /** By id, the queues that have a dead letter which another has refused. */
-    final Map<Long, Set<Long>> storedIn = new HashMap<>();
+    /** By id, the {@link Forwarding#nextOfferMs} of each dead letter that a queue has refused. */
+    final Map<Long, Map<Long, Long>> nextOfferMs = new HashMap<>();
 
     int inFlight;
 
@@ -143,8 +143,8 @@ final class DeadLetterWindow {
 
   void forward(QueueState queue, Queue from, boolean orphan, Entry entry) {
     Source source = sources.computeIfAbsent(queue, first -> new Source());
-    Set<Long> storedIn =
-        Objects.requireNonNullElseGet(source.storedIn.remove(entry.id()), HashSet::new);
+    Map<Long, Long> nextOfferMs =
+        Objects.requireNonNullElseGet(source.nextOfferMs.remove(entry.id()), HashMap::new);
     QueueSettings settings = queue.settings();
     Lease lease = entry.size() < MessageMemory.LARGE_BYTES ? null : requested.remove(queue);
     Flight flight = new Flight(entry.size());
@@ -166,8 +166,8 @@ final class DeadLetterWindow {
               && settings.deadLettersAtLeastOnce()) {
             host.deadLetterCounters().onConfirmed();
           }
-          if (again && !storedIn.isEmpty()) {
-            source.storedIn.put(entry.id(), storedIn);
+          if (again && !nextOfferMs.isEmpty()) {
+            source.nextOfferMs.put(entry.id(), nextOfferMs);
           }
           if (!stopped && !queue.isStopped()) {
             onForwarded(queue, source, entry, result == Result.DEFERRED, again);
@@ -184,7 +184,7 @@ final class DeadLetterWindow {
           sent.add(flight);
           host.forward(
               new Forwarding(
-                  from, settings, read[0], entry.death(), orphan, storedIn, source.deferring),
+                  from, settings, read[0], entry.death(), orphan, nextOfferMs, source.deferring),
               result -> lane.execute(() -> whenDone.accept(result)));
         });
   }
@@ -202,7 +202,7 @@ final class DeadLetterWindow {
       queue.onDeferred(source.deferred, nowMs);
       source.deferred.clear();
       source.deferring.set(false);
-    } else if (source.inFlight == 0 && source.storedIn.isEmpty()) {
+    } else if (source.inFlight == 0 && source.nextOfferMs.isEmpty()) {
       sources.remove(queue);
     }
     waiting.add(queue);
@@ -227,7 +227,9 @@ final class DeadLetterWindow {
   }
 
   long heapBytes() {
-    return sources.values().stream().mapToLong(source -> 250L * (1 + source.storedIn.size())).sum();
+    return sources.values().stream()
+        .mapToLong(source -> 250L * (1 + source.nextOfferMs.size()))
+        .sum();
   }
 
   void stop() {

@@ -4,7 +4,7 @@ import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param from its queue, or for an orphan the queue that it goes to
  * @param death null unless it is a dead letter
- * @param storedIn the queues that have it from earlier attempts. The host adds to them
+ * @param nextOfferMs by queue, when it may get the message again after an earlier attempt, or
+ *     {@link #STORED_THERE}. The host adds to them
  * @param deferring shared by a queue's messages, and set by the host when it defers one. It then
  *     defers the later ones too, so that they keep their order
  */
@@ -24,10 +25,13 @@ public record Forwarding(
     Message message,
     @Nullable DeathReason death,
     boolean orphan,
-    Set<Long> storedIn,
+    Map<Long, Long> nextOfferMs,
     AtomicBoolean deferring) {
   /** A target that has not confirmed a message for this long is stalled. */
   public static final long STALL_MS = 1000;
+
+  /** The time of the next offer to a queue that has the message. */
+  public static final long STORED_THERE = Long.MAX_VALUE;
 
   public enum Result {
     STORED,

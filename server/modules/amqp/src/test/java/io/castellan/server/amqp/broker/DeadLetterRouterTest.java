@@ -111,6 +111,53 @@ class DeadLetterRouterTest {
   }
 
   @Test
+  void retriesDoNotFloodTheDeadLetterQueueOfAFullTarget() throws Exception {
+    declare("overflow", Map.of());
+    declare(
+        "full",
+        Map.of(
+            "x-max-length",
+            1,
+            "x-overflow",
+            "reject-publish-dlx",
+            "x-dead-letter-exchange",
+            "",
+            "x-dead-letter-routing-key",
+            "overflow"));
+    declare("other", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+    declare(
+        "q",
+        Map.of(
+            "x-queue-type",
+            "quorum",
+            "x-message-ttl",
+            0,
+            "x-dead-letter-exchange",
+            "amq.fanout",
+            "x-dead-letter-strategy",
+            "at-least-once",
+            "x-overflow",
+            "reject-publish"));
+    channel.queueBind("full", "amq.fanout", "");
+    channel.queueBind("other", "amq.fanout", "");
+    for (int size = 1; size <= 3; size++) {
+      channel.basicPublish("", "q", null, new byte[size]);
+    }
+    awaitCount("overflow", 2);
+    // The other queue shows the retries.
+    for (int i = 0; i < 3; i++) {
+      awaitCount("other", 1);
+      channel.basicGet("other", true);
+    }
+    assertEquals(2, channel.messageCount("overflow"));
+
+    // They are still owed, and a new queue need not wait.
+    declare("new", Map.of());
+    channel.queueBind("new", "amq.fanout", "");
+    awaitCount("new", 2);
+  }
+
+  @Test
   void aDeadLetterIsRepeatedOnlyToTheQueueThatRefusedIt() throws Exception {
     declare("full", Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
     declare("healthy", Map.of());
