@@ -264,6 +264,11 @@ public final class AmqpNode implements AutoCloseable {
   /** Kills the server with SIGKILL, and starts it again on its data and ports. */
   void killAndRestart() throws IOException {
     processes.forEach(ServerProcess::kill);
+    startAgain();
+  }
+
+  /** Starts a node that has been closed, on its data and ports. */
+  public void startAgain() throws IOException {
     processes.clear();
     launch(Path.of(environment.getOrDefault("HOME", "")));
   }

@@ -9,7 +9,6 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -53,9 +52,9 @@ final class AmqpBenchmark {
   private static final Shape REPLICATED = new Shape("three nodes", "quorum", 1, false, 500, 40_000);
 
   /** Measures one product, and adds its figures under their labels. */
-  private interface Scenario {
+  interface Scenario {
     void run(AmqpNode node, TempServerDirectories workspace, Map<String, Double> figures)
-        throws IOException;
+        throws Exception;
   }
 
   private AmqpBenchmark() {}
@@ -110,7 +109,8 @@ final class AmqpBenchmark {
         });
   }
 
-  private static void compare(BenchmarkRun run, Scenario scenario) {
+  /** Runs a scenario on a new node of each product. */
+  static void compare(BenchmarkRun run, Scenario scenario) {
     boolean both = run.options().servers().size() > 1;
     run.add(
         both ? figures(Product.RABBITMQ, scenario) : Map.of(),
@@ -123,8 +123,8 @@ final class AmqpBenchmark {
         AmqpNode node =
             AmqpNode.start(product, workspace.directory("node"), List.of(), List.of())) {
       scenario.run(node, workspace, figures);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    } catch (Exception e) {
+      throw new IllegalStateException("The load on " + product + " failed", e);
     }
     return figures;
   }

@@ -46,6 +46,8 @@ public final class BenchmarkMain {
 
   /** Runs the given phases. Exits with status 2 for invalid arguments. */
   public static void main(String[] args) {
+    // Some servers need a long time to load or shut down. Await reads this when it is first used.
+    System.setProperty("castellan.patience", "10");
     Await.pollEvenly();
     BenchmarkOptions options;
     try {
@@ -56,9 +58,6 @@ public final class BenchmarkMain {
       return;
     }
     buildAndUseScript();
-    // Extend the test harness's timeouts, because some servers need a long time to load or shut
-    // down.
-    System.setProperty("castellan.patience", "10");
     // The clients that run in this process would log configs and retries between the results.
     System.setProperty("castellan.log.level", "ERROR");
     List<BenchmarkRun> runs = new ArrayList<>();

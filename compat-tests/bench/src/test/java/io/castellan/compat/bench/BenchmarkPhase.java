@@ -110,6 +110,12 @@ enum BenchmarkPhase {
   AMQP_SHAPES(AmqpBenchmark::measureShapes, Selection.ONLY_BY_NAME),
   /** Compares a quorum queue on three nodes. */
   AMQP_CLUSTER(AmqpBenchmark::measureCluster, Selection.ONLY_BY_NAME),
+  /** Compares what 15,000 and 150,000 temporary queues cost, and what they leave behind. */
+  AMQP_CHURN(QueueStateBenchmark::measureChurn, Selection.ONLY_BY_NAME),
+  /** Compares a clean restart with a backlog of 0.5 and of 5 GB. */
+  AMQP_RESTART(QueueStateBenchmark::measureRestart, Selection.ONLY_BY_NAME),
+  /** Compares 5,000 and 50,000 idle queues, and 200 and 2,000 idle consumers of a stream. */
+  AMQP_IDLE(QueueStateBenchmark::measureIdle, Selection.ONLY_BY_NAME),
   /** Measures ten million queued messages, and 10,000 queues. */
   QUEUES(QueueScaleBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures the schema registry's load time and lookups, with 500 and with 50,000 schemas. */
