@@ -30,9 +30,12 @@ class AmqpDifferentialTest {
   private static final int TRANSCRIPT_LINES = Integer.getInteger("castellan.amqp.transcript", 40);
 
   static LongStream seeds() {
-    String[] range =
-        System.getProperty("castellan.amqp.seeds", CompatibilityMatrix.isFull() ? "0-99" : "0-1")
-            .split("-", 2);
+    return seedRange(CompatibilityMatrix.isFull() ? 100 : RECORDED_SEEDS);
+  }
+
+  /** Returns the first seeds, unless {@code castellan.amqp.seeds} names others. */
+  static LongStream seedRange(int count) {
+    String[] range = System.getProperty("castellan.amqp.seeds", "0-" + (count - 1)).split("-", 2);
     return LongStream.rangeClosed(
         Long.parseLong(range[0]), Long.parseLong(range[range.length - 1]));
   }
