@@ -96,7 +96,8 @@ final class DeadLetterRouter {
       long dueMs = deadLetter.nextOfferMs().getOrDefault(queue.id(), nowMs);
       if (dueMs == Forwarding.STORED_THERE) {
         continue;
-      } else if (dueMs > nowMs && isRetried(deadLetter)) {
+      }
+      if (dueMs > nowMs && isRetried(deadLetter)) {
         postponed = true;
       } else {
         targets.computeIfAbsent(Target.of(queue), first -> new ArrayList<>()).add(queue);
