@@ -39,6 +39,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
@@ -333,7 +334,11 @@ class StreamBridgeTest {
   void idleReadersSendNoRequestsAndStillFindANewPartition() throws Exception {
     declare("idle", STREAM);
     declare("idle.fed", Map.of("x-kafka-topic", "idle"));
-    var inboxes = List.of(consume(channel, "idle", FIRST), consume(channel, "idle.fed", Map.of()));
+    var inboxes =
+        List.of(
+            consume(channel, "idle", FIRST),
+            consume(channel, "idle", FIRST),
+            consume(channel, "idle.fed", Map.of()));
     publish(channel, "idle", List.of("first"));
     for (BlockingQueue<Delivery> inbox : inboxes) {
       assertEquals(List.of("first"), take(inbox, 1));
@@ -351,6 +356,30 @@ class StreamBridgeTest {
     producer.send(new ProducerRecord<>("idle", 1, null, "second")).get();
     for (BlockingQueue<Delivery> inbox : inboxes) {
       assertNotNull(inbox.poll(20, TimeUnit.SECONDS), "It waited for the end of its fetch");
+    }
+  }
+
+  @Test
+  void idleConsumersShareAFetchAndOutliveTheOneThatMadeIt() throws Exception {
+    declare("shared", STREAM);
+    Channel first = connection.createChannel();
+    consume(first, "shared", FIRST);
+    List<BlockingQueue<Delivery>> inboxes = new ArrayList<>();
+    for (int i = 0; i < 30; i++) {
+      inboxes.add(consume(channel, "shared", FIRST));
+    }
+    String metrics = PrometheusExposition.scrape(List.of(cluster.broker(0).metrics())).text();
+    String waiting =
+        metrics
+            .lines()
+            .filter(line -> line.matches(".*purgatorysize.*\"Fetch\".*"))
+            .findFirst()
+            .orElseThrow();
+    assertTrue(Double.parseDouble(waiting.substring(waiting.lastIndexOf(' '))) < 20, waiting);
+    first.close();
+    publish(channel, "shared", numbers(0, 3));
+    for (BlockingQueue<Delivery> inbox : inboxes) {
+      assertEquals(numbers(0, 3), take(inbox, 3));
     }
   }
 

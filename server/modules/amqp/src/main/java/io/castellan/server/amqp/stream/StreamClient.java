@@ -47,6 +47,7 @@ final class StreamClient implements QueueClient {
   private final LeaderConnections lookups;
   private final Map<WriterKey, StreamWriter> writers = new HashMap<>();
   private final Set<StreamConsumer> consumers = new LinkedHashSet<>();
+  private final Map<String, TopicReader> sentinels = new HashMap<>();
   private final Set<Peek> peeks = new LinkedHashSet<>();
 
   StreamClient(
@@ -114,7 +115,7 @@ final class StreamClient implements QueueClient {
             positions -> {
               var source =
                   new StreamConsumer.Source(
-                      queue, readAhead, link.topic(), start, positions, permit);
+                      queue, readAhead, sentinels, link.topic(), start, positions, permit);
               StreamConsumer consumer =
                   new StreamConsumer(worker, source, options, receiver, counts.local(queue.id()));
               consumers.add(consumer);

@@ -58,6 +58,7 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
   record Source(
       Queue queue,
       ReadAheadBudget readAhead,
+      Map<String, TopicReader> sentinels,
       String topic,
       StartOffset start,
       long[] positions,
@@ -90,6 +91,7 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
             source.positions,
             source.permit,
             this::wake);
+    reader.shareWaits(source.sentinels);
     if (source.start.kind() == StartOffset.Kind.LAST) {
       reader.startWithWholeBatches();
     }

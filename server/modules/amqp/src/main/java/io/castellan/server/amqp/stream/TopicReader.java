@@ -90,6 +90,19 @@ final class TopicReader implements AutoCloseable {
   /** The leader of each partition, as the fetches in flight assume it. */
   private List<Integer> leaderIds = List.of();
 
+  /** By topic, the reader of this loop whose fetches wait on behalf of the idle ones. */
+  private Map<String, TopicReader> sentinels = new HashMap<>();
+
+  /** Invariant: these are woken unless all of this reader's fetches wait at their positions. */
+  private final Set<TopicReader> sleepers = new HashSet<>();
+
+  private @Nullable TopicReader sentinel;
+
+  /**
+   * Whether it is new, or its last fetch was empty. A busy reader saves the sentinel's round trip.
+   */
+  private boolean idle = true;
+
   private boolean stuck;
 
   /**
@@ -133,6 +146,11 @@ final class TopicReader implements AutoCloseable {
     this.positions = positions.clone();
     this.topicId = broker.cluster().topicId(topic);
     this.onReady = onReady;
+  }
+
+  /** Lets idle readers that are given the same map share their fetches. */
+  void shareWaits(Map<String, TopicReader> ofLoop) {
+    sentinels = ofLoop;
   }
 
   void startWithWholeBatches() {
@@ -205,6 +223,9 @@ final class TopicReader implements AutoCloseable {
       topicId = currentId;
     }
     positions = Arrays.copyOf(positions, Math.max(positions.length, leaderIds.size()));
+    if (sentinel != null || (idle && fallAsleep())) {
+      return;
+    }
     // A partition is in at most one fetch, even when its leader changes, so its records stay in
     // order.
     Set<Integer> busy = new HashSet<>(delayed);
@@ -222,6 +243,33 @@ final class TopicReader implements AutoCloseable {
     }
     fetching.putAll(byLeader);
     byLeader.forEach(this::fetchFrom);
+  }
+
+  /** Leaves the waiting to a reader at the same positions, or else becomes the topic's sentinel. */
+  private boolean fallAsleep() {
+    TopicReader other = sentinels.get(topic);
+    if (other != null
+        && !other.equals(this)
+        && sleepers.isEmpty()
+        && other.isFetchingAll()
+        && other.topicId.equals(topicId)
+        && Arrays.equals(other.positions, positions)) {
+      sentinel = other;
+      other.sleepers.add(this);
+      return true;
+    }
+    sentinels.put(topic, this);
+    return false;
+  }
+
+  private void wakeSleepers() {
+    List<TopicReader> woken = List.copyOf(sleepers);
+    sleepers.clear();
+    for (TopicReader sleeper : woken) {
+      sleeper.sentinel = null;
+      sleeper.idle = closed; // They then only need another sentinel.
+      sleeper.onReady.run();
+    }
   }
 
   /** Fails the fetches that wait if a partition is new or has moved. They are then made anew. */
@@ -268,6 +316,7 @@ final class TopicReader implements AutoCloseable {
                 stuck = isTooLarge(failure);
                 if (stuck) {
                   endFetch(leader);
+                  wakeSleepers();
                   partitions.forEach(partition -> stall(partition, TOO_LARGE));
                   return;
                 } else if (result != null
@@ -310,6 +359,17 @@ final class TopicReader implements AutoCloseable {
 
   private void onFetched(int leader, @Nullable List<FetchedRecords> result) {
     List<Integer> partitions = endFetch(leader);
+    idle =
+        result != null
+            && !result.isEmpty()
+            && result.stream()
+                .allMatch(each -> each.error == ErrorCode.NONE && each.sizeInBytes == 0);
+    if (idle && !sleepers.isEmpty()) {
+      fetch();
+    }
+    if (!isFetchingAll()) {
+      wakeSleepers();
+    }
     if (closed) {
       return;
     } else if (result == null || result.isEmpty() || !permit.getAsBoolean()) {
@@ -389,6 +449,10 @@ final class TopicReader implements AutoCloseable {
    * Returns whether every partition is in a fetch, whose end calls back. It then needs no ticks.
    */
   boolean isWaiting() {
+    return sentinel != null || isFetchingAll();
+  }
+
+  private boolean isFetchingAll() {
     return inFlight > 0 && inFlight == leaderIds.size();
   }
 
@@ -415,6 +479,11 @@ final class TopicReader implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
+    sentinels.remove(topic, this);
+    if (sentinel != null) {
+      sentinel.sleepers.remove(this);
+    }
+    wakeSleepers();
     releaseAll();
     leaders.close();
     leased.close();
