@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A nack does not say which queue is full, so refusals are tracked by route: the exchange and
  * the routing key. Messages wait behind a refused one of their route, which keeps their order while
- * a full queue drains. But a route can lead to several queues, so they overtake once it is stuck.
+ * a full queue drains. But a route can lead to several queues, so once it is stuck, they follow
+ * each refusal of the oldest. The full queue then refuses them too, and the others take them.
  */
 final class OfferSchedule {
   /** A route is stuck when its oldest message has been refused for this long. */
@@ -31,9 +32,9 @@ final class OfferSchedule {
 
   /**
    * Each retry repeats the message in those of its queues that have room. So up to this many routes
-   * share the rate of one.
+   * share the rate of one, and any number the rate of this many.
    */
-  private static final int MAX_SLOWDOWN = 30;
+  private static final int SHARING_ROUTES = 30;
 
   /** The refused messages of one route, and those behind them. Never empty. */
   private static final class HeldRoute {
@@ -88,7 +89,8 @@ final class OfferSchedule {
     for (Iterator<Long> ids = ready.iterator(); ids.hasNext() && offer.size() < window; ) {
       long id = ids.next();
       HeldRoute route = held.get(routes.get(id));
-      if (route != null && !mayOvertake(route)) {
+      // Invariant: only a refusal of the oldest lets others overtake, or they would take its room.
+      if (route != null && !(stuck.containsKey(route.route) && route.ids.contains(id))) {
         route.ids.add(id);
         ids.remove();
       } else if (route != null && route.closesChannel) {
@@ -99,11 +101,6 @@ final class OfferSchedule {
       }
     }
     return offer;
-  }
-
-  /** The default exchange has one queue for a key, so overtaking would only change the order. */
-  private boolean mayOvertake(HeldRoute route) {
-    return stuck.containsKey(route.route) && !route.route.exchange().isEmpty();
   }
 
   /** Returns the oldest messages of a route whose retry is due, or none. */
@@ -128,10 +125,16 @@ final class OfferSchedule {
     route.ids.remove(id);
     route.closesChannel = false;
     if (oldest) {
-      stuck.remove(route.route);
       route.refusals = 0;
       route.window++;
       schedule(route, nowMs);
+      if (stuck.remove(route.route) != null) {
+        // The next route may have waited for the same queue.
+        byDue.stream()
+            .filter(next -> next.dueMs > nowMs)
+            .findFirst()
+            .ifPresent(next -> schedule(next, nowMs));
+      }
     } else if (id == route.probe) {
       probe(route);
     }
@@ -159,8 +162,10 @@ final class OfferSchedule {
     } else if (nowMs - route.refusedSinceMs >= STUCK_MS) {
       stuck.put(route.route, error != null ? error : describeNack(route.route));
     }
-    schedule(route, nowMs + BACKOFF.delayMs(route.refusals) * Math.min(held.size(), MAX_SLOWDOWN));
-    if (mayOvertake(route)) {
+    int slowdown = Math.max(Math.min(held.size(), SHARING_ROUTES), held.size() / SHARING_ROUTES);
+    schedule(route, nowMs + BACKOFF.delayMs(route.refusals) * slowdown);
+    // The default exchange has one queue for a key, so a nack there holds for all messages.
+    if (stuck.containsKey(route.route) && (error != null || !route.route.exchange().isEmpty())) {
       ready.addAll(route.ids.tailSet(route.lastOffered, false));
       probe(route);
     }
@@ -224,7 +229,7 @@ final class OfferSchedule {
     return stuck.isEmpty() ? null : stuck.values().iterator().next();
   }
 
-  /** Forgets all messages, which have gone back to the source. */
+  /** Forgets all messages. */
   void clear() {
     routes.clear();
     ready.clear();

@@ -53,6 +53,43 @@ class OfferScheduleTest {
   }
 
   @Test
+  void newMessagesDoNotTakeTheRoomThatAStuckOneWaitsFor() {
+    for (long id = 1; id <= 100; id++) {
+      boolean full = id < 65;
+      nacks = any -> full;
+      add(id, "x", "q");
+      run(100);
+    }
+    assertEquals(LongStream.rangeClosed(1, 100).boxed().toList(), confirmed);
+  }
+
+  @Test
+  void aMessageThatClosesTheChannelIsOvertakenOnTheDefaultExchange() {
+    closes = id -> id == 1;
+    add(1, "", "q");
+    add(2, "", "q");
+    run(2 * OfferSchedule.STUCK_MS);
+    assertEquals(List.of(2L), confirmed);
+  }
+
+  @Test
+  void manyKeysOfOneQueueAreRetriedSlowlyAndRecoverTogether() {
+    nacks = id -> true;
+    for (long id = 1; id <= 3000; id++) {
+      add(id, "x", "key" + id);
+      run(40);
+    }
+    run(300_000);
+    refusals = 0;
+    run(100_000);
+    assertEquals(3000, refusals);
+
+    nacks = id -> false;
+    run(1000);
+    assertEquals(3000, confirmed.size());
+  }
+
+  @Test
   void retriesDoNotGrowWithTheRefusedMessages() {
     nacks = id -> true;
     LongStream.rangeClosed(1, 1000).forEach(id -> add(id, "x", "key" + id % 20));
