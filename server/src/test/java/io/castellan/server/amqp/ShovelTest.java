@@ -144,15 +144,68 @@ class ShovelTest {
     api.create("topic-permissions/%2F/mover", "{'exchange':'amq.topic','write':'^b$','read':''}");
     publish("amq.fanout", "closed", 0, 3);
     publish("amq.fanout", "b", 0, 20);
-    set(
-        api,
-        "'src-uri':'amqp://','dest-uri':'amqp://mover:p@','src-queue':'a','dest-exchange':'amq.topic'");
+    String source = "'src-uri':'amqp://127.0.0.1:" + cluster.factory(0).getPort() + "',";
+    set(api, source + "'dest-uri':'amqp://mover:p@','src-queue':'a','dest-exchange':'amq.topic'");
     assertEquals(numbers(0, 20), take("b", 20));
     awaitStatus("stuck_reason", "access to topic 'closed'");
     api.expect(204, "DELETE", "topic-permissions/%2F/mover", "");
     assertEquals(Set.copyOf(numbers(0, 3)), Set.copyOf(take("closed", 3)));
     Await.strictly("the reason to go", () -> !status().has("stuck_reason"));
     assertEquals(3, cluster.server(0).connections().churn().connectionsOpened(), "No reconnect");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"quorum", "stream"})
+  void refusedMessagesDoNotUseUpThePrefetch(String type) throws Exception {
+    start(1, Map.of());
+    channel.queueDeclare("a", true, false, false, Map.of("x-queue-type", type));
+    channel.queueBind("a", "amq.fanout", "");
+    channel.queueDeclare("b", true, false, false, null);
+    declareFull();
+    publish("amq.fanout", "full", 0, 10);
+    publish("amq.fanout", "b", 0, 10);
+    String from = "'src-queue':'a'" + (type.equals("stream") ? FROM_FIRST : "");
+    set(api, HERE + "'prefetch-count':3,'dest-exchange':''," + from);
+
+    assertEquals(numbers(0, 10), take("b", 10));
+    makeRoom();
+    assertEquals(numbers(0, 10), take("full", 10));
+    Await.strictly(
+        "the acks", () -> api.get("queues/%2F/a").path("messages_unacknowledged").asInt(1) == 0);
+    assertEquals(1, api.get("consumers").size());
+  }
+
+  @Test
+  void keepsOnlyWhatTheSourceMayDropAndSaysThatItPauses() throws Exception {
+    start(1, Map.of());
+    channel.queueDeclare("a", true, false, false, IMPATIENT);
+    declareFull();
+    channel.queueBind("full", "amq.fanout", "");
+    publish("a", 0, 3);
+    channel.basicReject(channel.basicGet("a", false).getEnvelope().getDeliveryTag(), true);
+    admitMover();
+    set(
+        api,
+        "'src-uri':'amqp://mover:p@','dest-uri':'amqp://','src-queue':'a','dest-exchange':'amq.fanout'");
+    awaitStatus("pending", "3");
+    lockOutMover();
+    admitMover();
+
+    awaitStatus("stuck_reason", "consumes nothing until they pass");
+    makeRoom();
+    publish("a", 3, 4);
+    assertEquals(numbers(0, 4), take("full", 4));
+  }
+
+  private void declareFull() throws Exception {
+    api.create(
+        "policies/%2F/full",
+        "{'pattern':'^full$','definition':{'max-length':0,'overflow':'reject-publish'}}");
+    channel.queueDeclare("full", true, false, false, null);
+  }
+
+  private void makeRoom() throws Exception {
+    api.expect(204, "DELETE", "policies/%2F/full", "");
   }
 
   @Test

@@ -22,7 +22,10 @@ public final class Subscription {
   }
 
   private final AmqpLink link;
-  private final String tag;
+  private final String queue;
+  private final boolean noAck;
+  private String tag;
+  private long renewals;
   private boolean cancelled;
   private boolean ended;
 
@@ -35,12 +38,23 @@ public final class Subscription {
       AmqpLink link, String queue, int prefetch, boolean noAck, FieldTable arguments)
       throws IOException {
     this.link = link;
+    this.queue = queue;
+    this.noAck = noAck;
     link.call(new BasicMethod.Qos(0, prefetch, false), BasicMethod.QosOk.class);
     tag =
         link.call(
                 new BasicMethod.Consume(queue, "", false, noAck, false, false, arguments),
                 BasicMethod.ConsumeOk.class)
             .consumerTag();
+  }
+
+  /** Replaces the consumer by one with an empty prefetch window. Its deliveries stay open. */
+  public void renew(FieldTable arguments) {
+    String old = tag;
+    tag = "renewal-" + ++renewals;
+    // In this order, or an auto-delete queue would be deleted.
+    link.send(new BasicMethod.Consume(queue, tag, false, noAck, false, true, arguments));
+    link.send(new BasicMethod.Cancel(old, true));
   }
 
   /** Returns null if nothing arrives for that long. */

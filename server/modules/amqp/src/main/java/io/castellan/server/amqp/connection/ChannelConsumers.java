@@ -125,11 +125,7 @@ final class ChannelConsumers {
 
   private long timeoutMs(Queue queue) {
     long own = QueueSettings.of(connection.broker.definitions(), queue).consumerTimeoutMs();
-    // A shovel holds what its destination refuses. Timeouts would use up their delivery limit.
-    boolean isShovel = connection.handshake.direct != null;
-    return own == QueueSettings.NONE && !isShovel
-        ? connection.broker.config().consumerTimeoutMs()
-        : own;
+    return own == QueueSettings.NONE ? connection.broker.config().consumerTimeoutMs() : own;
   }
 
   private void get(BasicMethod.Get get) {

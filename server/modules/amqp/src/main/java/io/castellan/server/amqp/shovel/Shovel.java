@@ -233,7 +233,7 @@ final class Shovel {
       setPublishing(false);
     }
     rejected = schedule.hasRefused();
-    String reason = schedule.stuckReason();
+    String reason = intake.stuckReason();
     stuckReason = reason;
     if (reason != null && !reason.equals(lastFailure)) {
       lastFailure = reason;

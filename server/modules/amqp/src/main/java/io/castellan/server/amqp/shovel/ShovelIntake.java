@@ -1,8 +1,11 @@
 package io.castellan.server.amqp.shovel;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.amqp.protocol.BasicMethod;
+import io.castellan.amqp.protocol.FieldTable;
+import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.QueueMethod;
 import io.castellan.server.amqp.client.AmqpLink;
 import io.castellan.server.amqp.client.Subscription;
@@ -14,6 +17,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +28,15 @@ import org.jspecify.annotations.Nullable;
 final class ShovelIntake {
   private static final int MAX_BATCH = 1000;
   private static final long MAX_BATCH_BYTES = 4 << 20;
+
+  /** Bounds the cancelled consumers whose deliveries the source has to track. */
+  private static final int MAX_WINDOWS = 100;
+
+  /**
+   * Each timeout would return the refused messages, and count towards their delivery limit.
+   * RabbitMQ takes this only from the queue.
+   */
+  private static final FieldValue CONSUMER_TIMEOUT_MS = FieldValue.of(TimeUnit.DAYS.toMillis(365));
 
   private final ShovelConfig shovel;
   private final ShovelConfig.Source source;
@@ -44,6 +58,12 @@ final class ShovelIntake {
   /** The messages up to this id came on links that are gone. */
   private long idBase;
 
+  /** The messages up to this id came to earlier consumers. */
+  private long windowBase;
+
+  /** How many of the messages count towards the present consumer's prefetch. */
+  private int inWindow;
+
   private long lastId;
   private long heldBytes;
 
@@ -64,7 +84,10 @@ final class ShovelIntake {
     this.connector = connector;
     source = shovel.source();
     memory = connector.memory();
-    position = new StreamPosition(source.consumerArguments());
+    FieldTable arguments = source.consumerArguments();
+    FieldValue timeout =
+        requireNonNullElse(arguments.get("x-consumer-timeout"), CONSUMER_TIMEOUT_MS);
+    position = new StreamPosition(arguments.with("x-consumer-timeout", timeout));
     remaining = Math.max(0, source.deleteAfter());
     noAck = shovel.ackMode() == ShovelConfig.AckMode.NO_ACK && remaining == ShovelConfig.NEVER;
     boolean temporary =
@@ -85,9 +108,23 @@ final class ShovelIntake {
     return connected.uri();
   }
 
-  /** Starts to consume, unless it already does, or would get messages that it still has. */
+  /** Returns whether a consumer would get messages again that may not survive another return. */
+  private boolean isPaused() {
+    return subscription == null && redelivers && !messages.isEmpty();
+  }
+
+  /** Returns why messages do not pass, or null. */
+  @Nullable String stuckReason() {
+    String reason = schedule.stuckReason();
+    return reason != null && isPaused()
+        ? reason
+            + ". The shovel consumes nothing until they pass, because the source could drop them at its delivery limit"
+        : reason;
+  }
+
+  /** Starts to consume, unless it already does or is paused. */
   void subscribe() throws IOException {
-    if (subscription != null || (redelivers && !messages.isEmpty())) {
+    if (subscription != null || isPaused()) {
       return;
     }
     AmqpLink link = link();
@@ -127,11 +164,15 @@ final class ShovelIntake {
 
   /** Takes a message, if one arrives in time. Ask {@link #hasRoom} first. */
   boolean take(int waitMs) throws IOException {
+    if (needsNewWindow()) {
+      requireNonNull(subscription).renew(position.consumerArguments());
+      startWindow();
+    }
     Delivery delivery = requireNonNull(subscription).poll(waitMs);
     if (delivery != null
-        && delivery.method().deliveryTag() == 1
+        && idBase + delivery.method().deliveryTag() == windowBase + 1
         && position.takeAnnouncement(delivery)) {
-      link().send(new BasicMethod.Ack(1, false));
+      link().send(new BasicMethod.Ack(delivery.method().deliveryTag(), false));
       flush();
       return take(waitMs);
     }
@@ -139,6 +180,7 @@ final class ShovelIntake {
       lastId = idBase + delivery.method().deliveryTag();
       batchBytes = size(delivery) + (schedule.readyCount() == 0 ? 0 : batchBytes);
       messages.put(lastId, delivery);
+      inWindow++;
       schedule.add(lastId, ShovelRewriter.route(shovel, delivery.method()));
       if (position.isStream()) {
         position.pass(delivery);
@@ -147,6 +189,24 @@ final class ShovelIntake {
       returned &= delivery.method().redelivered();
     }
     return delivery != null;
+  }
+
+  /**
+   * Returns whether held messages fill the prefetch. The consumer then has no delivery on its way,
+   * so the next one keeps the order.
+   */
+  private boolean needsNewWindow() {
+    return !noAck
+        && inWindow == source.prefetch()
+        && messages.size() < MAX_WINDOWS * source.prefetch()
+        && schedule.readyCount() == 0
+        && schedule.stuckReason() != null
+        && position.resumesAfter(get(messages.lastKey()));
+  }
+
+  private void startWindow() {
+    windowBase = lastId;
+    inWindow = 0;
   }
 
   OfferSchedule schedule() {
@@ -165,6 +225,7 @@ final class ShovelIntake {
     for (long id : ids) {
       bytes += size(requireNonNull(messages.remove(id)));
       schedule.onConfirmed(id, nowMs);
+      inWindow -= id > windowBase ? 1 : 0;
     }
     count(-bytes);
     List<Long> tags = ids.stream().filter(id -> id > idBase).map(id -> id - idBase).toList();
@@ -213,8 +274,9 @@ final class ShovelIntake {
     connected = null;
     subscription = null;
     idBase = lastId;
-    if (redelivers && messages.values().stream().noneMatch(ShovelIntake::nearsDeliveryLimit)) {
-      forget();
+    startWindow();
+    if (redelivers) {
+      retain(ShovelIntake::nearsDeliveryLimit);
     }
   }
 
@@ -226,14 +288,15 @@ final class ShovelIntake {
   }
 
   void close() {
-    forget();
+    retain(message -> false);
     disconnect();
   }
 
-  private void forget() {
-    messages.clear();
+  private void retain(Predicate<Delivery> kept) {
+    messages.values().removeIf(kept.negate());
     schedule.clear();
-    count(-heldBytes);
+    messages.forEach((id, held) -> schedule.add(id, ShovelRewriter.route(shovel, held.method())));
+    count(messages.values().stream().mapToLong(ShovelIntake::size).sum() - heldBytes);
   }
 
   private void count(long bytes) {
@@ -243,7 +306,7 @@ final class ShovelIntake {
   }
 
   private static long size(Delivery delivery) {
-    return 256L + delivery.content().properties().length + delivery.content().body().length;
+    return 512L + delivery.content().properties().length + delivery.content().body().length;
   }
 
   private AmqpLink link() {

@@ -35,6 +35,11 @@ final class StreamPosition {
     return arguments.get(OFFSET) != null;
   }
 
+  /** Returns false if a new consumer might skip what follows this message in a stream. */
+  boolean resumesAfter(Delivery delivery) {
+    return isStream() || delivery.headers().get(OFFSET) == null;
+  }
+
   boolean hasMoved() {
     return moved;
   }
