@@ -2,6 +2,7 @@ package io.castellan.amqp.protocol;
 
 import static java.util.Objects.requireNonNull;
 
+import io.netty.buffer.Unpooled;
 import java.math.BigDecimal;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -56,6 +57,11 @@ public record FieldValue(char type, @Nullable Object value) {
 
   public static FieldValue of(List<FieldValue> values) {
     return new FieldValue('A', values);
+  }
+
+  /** Returns the string that these bytes are on the wire, even if they are not valid UTF-8. */
+  public static FieldValue string(byte[] utf8) {
+    return of(Utf8.read(Unpooled.wrappedBuffer(utf8), utf8.length));
   }
 
   public static FieldValue timestamp(long seconds) {

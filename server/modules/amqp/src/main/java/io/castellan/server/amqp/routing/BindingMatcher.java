@@ -1,7 +1,5 @@
 package io.castellan.server.amqp.routing;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
@@ -163,7 +161,7 @@ interface BindingMatcher {
     private static String text(FieldValue value) {
       if (value.value() instanceof byte[] bytes) {
         // Some clients send as bytes what others send as a string.
-        return text(FieldValue.of(new String(bytes, ISO_8859_1)));
+        return text(FieldValue.string(bytes));
       } else if (value.asString() != null || value.asLong() != null) {
         return value.asString() + "/" + value.asLong();
       }

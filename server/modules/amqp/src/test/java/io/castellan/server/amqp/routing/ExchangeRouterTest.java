@@ -100,8 +100,8 @@ class ExchangeRouterTest {
     bind("h", "b", "1");
     List<IntFunction<FieldValue>> types =
         List.of(
-            id -> FieldValue.of("id" + id),
-            id -> FieldValue.bytes(("id" + id).getBytes(UTF_8)),
+            id -> FieldValue.of("müller" + id),
+            id -> FieldValue.bytes(("müller" + id).getBytes(UTF_8)),
             id -> FieldValue.bytes(new byte[] {(byte) (id | 128), (byte) (id / 128 + 128)}),
             id -> new FieldValue('I', id),
             id -> new FieldValue('f', (float) id),
@@ -116,6 +116,20 @@ class ExchangeRouterTest {
       assertEquals(queues, routeByHeader(type));
     }
     assertEquals(routeByHeader(types.get(0)), routeByHeader(types.get(1)));
+    // A change here moves users' keys to other queues. Strings and integers are as in 0.4.
+    assertEquals(
+        List.of(
+            "ababaababaaaabab",
+            "ababaababaaaabab",
+            "abbabbaababbbaaa",
+            "bbaabbaaaabaaaaa",
+            "abaabbaaabbaaabb",
+            "baaaabbaaabbabab",
+            "bbabaababbabbabb",
+            "aaabbaaabbbababb",
+            "baabbabababaabaa",
+            "aabbababbaababbb"),
+        types.stream().map(type -> String.join("", routeByHeader(type).subList(0, 16))).toList());
   }
 
   private List<String> routeByHeader(IntFunction<FieldValue> value) {
