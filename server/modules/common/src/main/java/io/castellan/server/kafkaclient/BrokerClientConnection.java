@@ -57,10 +57,13 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
-    int tickMs = Math.max(MIN_TICK_MS, config.requestTimeoutMs() / 4);
+    long tickNanos =
+        TimeUnit.MILLISECONDS.toNanos(Math.max(MIN_TICK_MS, config.requestTimeoutMs() / 4));
+    // All connections tick together, so that thousands of idle ones wake their loop only once.
+    long firstNanos = tickNanos - Math.floorMod(System.nanoTime(), tickNanos);
     timeoutCheck =
         ctx.executor()
-            .scheduleAtFixedRate(this::checkTimeout, tickMs, tickMs, TimeUnit.MILLISECONDS);
+            .scheduleAtFixedRate(this::checkTimeout, firstNanos, tickNanos, TimeUnit.NANOSECONDS);
   }
 
   /**

@@ -1,0 +1,23 @@
+package io.castellan.server.kafkaclient;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import org.junit.jupiter.api.Test;
+
+class BrokerClientConnectionTest {
+  @Test
+  @SuppressWarnings("NullAway") // It sends nothing and stays open, so it needs no client or codecs.
+  void checksItsTimeoutAtTimesThatAllConnectionsShare() {
+    int tickMs = 100_000_000;
+    var config = new BrokerClientConfig("idle", 1, 4 * tickMs, 1);
+    long beforeNanos = System.nanoTime();
+    var channel = new EmbeddedChannel(new BrokerClientConnection(null, null, config, null));
+    long dueNanos = channel.runScheduledPendingTasks() + System.nanoTime();
+
+    assertEquals(
+        0,
+        Math.IEEEremainder((double) dueNanos, tickMs * 1e6),
+        (double) (System.nanoTime() - beforeNanos));
+  }
+}
