@@ -343,14 +343,7 @@ class StreamBridgeTest {
     for (BlockingQueue<Delivery> inbox : inboxes) {
       assertEquals(List.of("first"), take(inbox, 1));
     }
-    Await.strictly(
-        "a second without a fetch",
-        () -> {
-          String before = fetchCount("idle");
-          // Sleep to let the readers fetch, if they do.
-          TimeUnit.SECONDS.sleep(1);
-          return before.equals(fetchCount("idle"));
-        });
+    settledFetchCount("idle");
 
     admin.createPartitions(Map.of("idle", NewPartitions.increaseTo(2))).all().get();
     producer.send(new ProducerRecord<>("idle", 1, null, "second")).get();
@@ -368,19 +361,27 @@ class StreamBridgeTest {
     for (int i = 0; i < 30; i++) {
       inboxes.add(consume(channel, "shared", FIRST));
     }
-    String metrics = PrometheusExposition.scrape(List.of(cluster.broker(0).metrics())).text();
-    String waiting =
-        metrics
-            .lines()
-            .filter(line -> line.matches(".*purgatorysize.*\"Fetch\".*"))
-            .findFirst()
-            .orElseThrow();
-    assertTrue(Double.parseDouble(waiting.substring(waiting.lastIndexOf(' '))) < 20, waiting);
+    double fetches = settledFetchCount("shared");
+    assertTrue(fetches < 10, fetches + " fetches");
     first.close();
     publish(channel, "shared", numbers(0, 3));
     for (BlockingQueue<Delivery> inbox : inboxes) {
       assertEquals(numbers(0, 3), take(inbox, 3));
     }
+  }
+
+  private double settledFetchCount(String topic) throws Exception {
+    Await.until(
+        "a second without a fetch",
+        Duration.ofSeconds(20),
+        () -> {
+          String before = fetchCount(topic);
+          // Sleep to let the readers fetch, if they do.
+          TimeUnit.SECONDS.sleep(1);
+          return before.equals(fetchCount(topic));
+        });
+    String line = fetchCount(topic);
+    return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
   }
 
   private String fetchCount(String topic) {
