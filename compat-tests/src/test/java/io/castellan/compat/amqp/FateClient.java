@@ -90,6 +90,10 @@ final class FateClient {
       case REJECT, REQUEUE -> channel.basicReject(tag, step.kind() == Kind.REQUEUE);
       case PURGE -> channel.queuePurge(queue);
       case DELETE -> channel.queueDelete(queue);
+      case REJECT_THEN_DELETE -> {
+        channel.basicReject(tag, false);
+        channel.queueDelete(queue);
+      }
       case EXPIRE -> expire(queue);
     }
     model.apply(step);

@@ -81,6 +81,12 @@ final class FateModel {
       }
       case ACK -> settle(step);
       case REJECT -> kill(queue(name), settle(step), true);
+      case REJECT_THEN_DELETE -> {
+        kill(queue(name), settle(step), true);
+        boolean certain = forwardDeadLetters(name, true);
+        queues.remove(name);
+        return certain;
+      }
       case REQUEUE -> {
         int before = queue(name).ready.size();
         requeue(queue(name), settle(step));
@@ -89,11 +95,11 @@ final class FateModel {
         }
       }
     }
-    return forwardDeadLetters(name);
+    return forwardDeadLetters(name, false);
   }
 
   /** Dead letters keep their order, so they race only where they meet with another input. */
-  private boolean forwardDeadLetters(String start) {
+  private boolean forwardDeadLetters(String start, boolean deleting) {
     Map<String, String> inputs = new HashMap<>(Map.of(start, "the client"));
     boolean concurrent = false;
     boolean merging = false;
@@ -101,7 +107,9 @@ final class FateModel {
       concurrent |= inFlight.size() > 1;
       DeadLetter letter = inFlight.remove();
       Queue target = queues.get(letter.to);
-      if (target != null && !letter.message.cycle.contains(letter.to)) {
+      if (deleting && letter.to.equals(start)) {
+        return false;
+      } else if (target != null && !letter.message.cycle.contains(letter.to)) {
         if (target.rejects()
             && queue(letter.from).declared.has("x-dead-letter-strategy", "at-least-once")) {
           return false; // It comes again after some minutes.

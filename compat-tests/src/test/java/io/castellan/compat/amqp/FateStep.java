@@ -30,6 +30,8 @@ record FateStep(Kind kind, String queue, String message, Map<String, Object> arg
     REQUEUE,
     PURGE,
     DELETE,
+    /** Deletes the queue without waiting for the dead letter of the message that it rejects. */
+    REJECT_THEN_DELETE,
     /** Lets the queue expire, by a policy. */
     EXPIRE
   }

@@ -66,7 +66,10 @@ final class RandomFates {
       return declare(queue);
     } else if (!model.unacked(queue).isEmpty() && chance(45)) {
       Kind outcome = chance(10) ? Kind.ACK : pick(List.of(Kind.REJECT, Kind.REQUEUE));
-      return new FateStep(outcome, queue, pick(model.unacked(queue)));
+      // RabbitMQ orders a rejection and a deletion only in a classic queue.
+      boolean deletes = !model.isQuorum(queue) && chance(40);
+      return new FateStep(
+          deletes ? Kind.REJECT_THEN_DELETE : outcome, queue, pick(model.unacked(queue)));
     } else if (!model.ready(queue).isEmpty() && chance(35)) {
       return new FateStep(Kind.GET, queue, model.ready(queue).get(0));
     } else if (chance(12)) {
