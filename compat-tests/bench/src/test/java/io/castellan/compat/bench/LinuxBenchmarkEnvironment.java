@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -21,17 +22,17 @@ final class LinuxBenchmarkEnvironment {
 
   private LinuxBenchmarkEnvironment() {}
 
-  /**
-   * Evicts the logs of a topic below a directory from the page cache. They are flushed first,
-   * because only clean pages can be evicted.
-   */
+  /** Evicts the logs of a topic below a directory from the page cache. */
   static void evictFromPageCache(Path directory, String topic) {
+    evictFromPageCache(
+        directory, file -> file.toString().matches(".*/" + topic + "-[0-9]+/[0-9]+\\.(log|index)"));
+  }
+
+  /** The files are flushed first, because only clean pages can be evicted. */
+  static void evictFromPageCache(Path directory, Predicate<Path> chosen) {
     List<Path> files;
     try (Stream<Path> all = Files.walk(directory)) {
-      files =
-          all.filter(
-                  file -> file.toString().matches(".*/" + topic + "-[0-9]+/[0-9]+\\.(log|index)"))
-              .toList();
+      files = all.filter(chosen).toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -10,6 +10,8 @@ import io.castellan.compat.amqp.QueueType;
 import io.castellan.compat.deployment.ExternalCommand;
 import io.castellan.testing.Await;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -61,7 +63,8 @@ final class QueueStateBenchmark {
   }
 
   static void measureChurn(BenchmarkRun run) {
-    compare(run, "%,d temporary queues", 150_000, QueueStateBenchmark::churn);
+    compare(run, "%,d temporary queues", 150_000, (on, size) -> on.churn(size, false));
+    compare(run, "%,d deleted durable queues", 50_000, (on, size) -> on.churn(size, true));
   }
 
   static void measureRestart(BenchmarkRun run) {
@@ -72,7 +75,9 @@ final class QueueStateBenchmark {
 
   static void measureIdle(BenchmarkRun run) {
     compare(run, "%,d idle queues", 50_000, QueueStateBenchmark::idleQueues);
-    compare(run, "%,d idle stream consumers", 2_000, QueueStateBenchmark::idleConsumers);
+    compare(run, "%,d idle stream consumers", 2_000, (on, size) -> on.idleConsumers(size, 1));
+    compare(
+        run, "%,d idle streams with a consumer", 1_000, (on, size) -> on.idleConsumers(size, size));
   }
 
   private static void compare(BenchmarkRun run, String name, int fullSize, Load load) {
@@ -96,13 +101,13 @@ final class QueueStateBenchmark {
     }
   }
 
-  private void churn(int queues) throws Exception {
+  private void churn(int queues, boolean durable) throws Exception {
     double cpuBefore = cpuSeconds();
     long startNanos = System.nanoTime();
     inParallel(
         queues,
         (channel, index) -> {
-          String queue = channel.queueDeclare().getQueue();
+          String queue = channel.queueDeclare("", durable, !durable, !durable, null).getQueue();
           channel.queueBind(queue, "amq.direct", queue);
           channel.queueDelete(queue);
         });
@@ -111,10 +116,7 @@ final class QueueStateBenchmark {
     BenchmarkMain.sleep(REST);
     report.accept("CPU µs/queue", (cpuSeconds() - cpuBefore) * 1e6 / queues);
     // Allocated blocks, because a sparse file takes no room.
-    String usage =
-        ExternalCommand.of(
-                "du", "-sk", requireNonNull(node.environment().get("RABBITMQ_MNESIA_BASE")))
-            .output();
+    String usage = ExternalCommand.of("du", "-sk", dataDirectory().toString()).output();
     report.accept("disk afterwards, MiB", Long.parseLong(usage.split("\\s", 2)[0]) / 1024.0);
     node.close();
     long restartNanos = startAgain();
@@ -133,8 +135,8 @@ final class QueueStateBenchmark {
       throw new IllegalStateException("A message of the backlog was rejected");
     }
     disconnect();
-    BenchmarkMain.sleep(REST);
-    // The stop counts too, because work can move there from the start.
+
+    // The stop counts too and follows at once, because work can move there from the start.
     long stopNanos = System.nanoTime();
     node.close();
     report.accept("stop, s", secondsSince(stopNanos));
@@ -152,20 +154,38 @@ final class QueueStateBenchmark {
   }
 
   private void idleQueues(int queues) throws Exception {
-    inParallel(queues, (channel, index) -> QueueType.CLASSIC.declare(channel, "device-" + index));
+    Map<String, Object> expiring = Map.of("x-expires", Duration.ofDays(1).toMillis());
+    inParallel(
+        queues,
+        (channel, index) -> channel.queueDeclare("device-" + index, true, false, false, expiring));
     disconnect();
     measureAtRest();
   }
 
-  private void idleConsumers(int consumers) throws Exception {
-    connect().queueDeclare("events", true, false, false, Map.of("x-queue-type", "stream"));
+  /** Each consumer gets one message first, because one that has never read may cost less. */
+  private void idleConsumers(int consumers, int streams) throws Exception {
+    IntFunction<String> stream = index -> "events-" + index % streams;
+    Map<String, Object> arguments = Map.of("x-queue-type", "stream");
+    inParallel(
+        streams,
+        (channel, index) ->
+            channel.queueDeclare(stream.apply(index), true, false, false, arguments));
     disconnect();
+    AtomicInteger delivered = new AtomicInteger();
     inParallel(
         consumers,
         (channel, index) -> {
           channel.basicQos(100);
-          channel.basicConsume("events", (tag, delivery) -> {}, tag -> {});
+          channel.basicConsume(
+              stream.apply(index),
+              (tag, delivery) -> {
+                channel.basicAck(delivery.getEnvelope().getDeliveryTag(), false);
+                delivered.incrementAndGet();
+              },
+              tag -> {});
         });
+    publish(connect(), streams, stream);
+    Await.until("a message for each consumer", RECOVERY, () -> delivered.get() == consumers);
     measureAtRest();
   }
 
@@ -179,6 +199,7 @@ final class QueueStateBenchmark {
 
   /** Returns when the server's process was started, which is after RabbitMQ's port mapper. */
   private long startAgain() throws IOException {
+    LinuxBenchmarkEnvironment.evictFromPageCache(dataDirectory(), Files::isRegularFile);
     node.startAgain();
     return System.nanoTime() - node.process().startTime().toNanos();
   }
@@ -244,6 +265,10 @@ final class QueueStateBenchmark {
   private void disconnect() {
     connections.forEach(Connection::abort);
     connections.clear();
+  }
+
+  private Path dataDirectory() {
+    return Path.of(requireNonNull(node.environment().get("RABBITMQ_MNESIA_BASE")));
   }
 
   private double cpuSeconds() {
