@@ -111,7 +111,7 @@ class OlderNodeTest {
     private static final String BEAT = "\0\0\0\4beat";
     private static final int UNTAGGED_BEAT_BYTES =
         new RecordCodec<>(Beat.class)
-            .toBytes(new Beat(0, true, true, true, true, 0, List.of(), 0, false, false))
+            .toBytes(new Beat(0, true, true, true, true, 0, List.of(), 0, false, false, false))
             .length;
 
     private final int level;

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.castellan.server.amqp.catalog.Catalog;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.catalog.MemberTracker;
+import io.castellan.server.amqp.catalog.ShardHealth;
 import io.castellan.server.amqp.catalog.SnapshotPolicy;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.definition.Change;
@@ -107,7 +108,8 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   private volatile int channelMax;
   private volatile SizeLimit sizeLimit;
   private volatile boolean anyDiskLow;
-  private volatile boolean shardsLed;
+  private volatile ShardHealth shardHealth = new ShardHealth(false, 0, false);
+  private volatile boolean stalled;
   private volatile boolean closed;
   private int ticks;
 
@@ -269,13 +271,17 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
     if (closed) {
       return;
     }
+    boolean wasStalled = stalled;
+    stalled = shards.isAnyStalled();
     if (ticks++ % TICKS_PER_BEAT == 0) {
       catalog.refresh();
       announce();
       membership.tick();
       onMembersChanged();
+    } else if (stalled != wasStalled) {
+      announce();
     }
-    shardsLed = members.areShardsLed();
+    shardHealth = members.checkShards();
     shards.tick();
     checkRelays();
     control.schedule(TICK_MS, this::tick);
@@ -292,6 +298,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
         self,
         !closed && !membership.isForgotten(),
         shards.isWarm(),
+        stalled,
         alarms.isMemoryLow(),
         alarms.isDiskLow());
   }
@@ -468,8 +475,8 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   }
 
   @Override
-  public boolean areShardsLed() {
-    return shardsLed;
+  public ShardHealth shardHealth() {
+    return shardHealth;
   }
 
   @Override

@@ -26,6 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Which members are running, as far as this node can tell from the beats that each sends to all
@@ -40,6 +42,7 @@ public final class MemberTracker {
    * @param epochs the sum of the internal topics' leader epochs, which dates its metadata
    * @param drained see {@link DrainWatcher#isDrained}
    * @param maintenance whether an operator is about to stop it, so that it should lead nothing
+   * @param stalled whether a shard that it should lead is not served
    */
   public record Beat(
       int brokerId,
@@ -51,7 +54,8 @@ public final class MemberTracker {
       @Tagged(2) List<Integer> hears,
       @Tagged(3) long epochs,
       @Tagged(4) boolean drained,
-      @Tagged(5) boolean maintenance) {}
+      @Tagged(5) boolean maintenance,
+      @Tagged(6) boolean stalled) {}
 
   /**
    * A node's last beat.
@@ -65,9 +69,9 @@ public final class MemberTracker {
   private static final PeerService<Beat, Boolean> BEAT =
       PeerService.of("beat", Beat.class, Boolean.class);
 
-  /** How long a node's silence goes unnoticed. */
-  public static final long OVERDUE_MS = 3000;
-
+  private static final Logger log = LoggerFactory.getLogger(MemberTracker.class);
+  private static final long OVERDUE_MS = 3000;
+  private static final long LONG_OUTAGE_MS = 60_000;
   private static final long TIMEOUT_MS = 10_000;
   private static final long SCAN_MS = 2000;
 
@@ -86,6 +90,7 @@ public final class MemberTracker {
   private volatile boolean maintenance;
   private long nextScanMs = Long.MIN_VALUE;
   private long awaitedEpochs;
+  private long warnAtMs;
   private long behindSinceMs;
 
   /**
@@ -103,6 +108,7 @@ public final class MemberTracker {
     this.peers = peers;
     this.definitions = definitions;
     this.clock = clock;
+    warnAtMs = clock.monotonicMs() + LONG_OUTAGE_MS;
     this.drain = new DrainWatcher(cluster, definitions);
     peers.receive(
         BEAT,
@@ -124,7 +130,12 @@ public final class MemberTracker {
 
   /** Tells every member, and this node itself. Completes when all have it or cannot be reached. */
   public CompletableFuture<Void> announce(
-      Member self, boolean running, boolean warm, boolean memoryAlarm, boolean diskAlarm) {
+      Member self,
+      boolean running,
+      boolean warm,
+      boolean stalled,
+      boolean memoryAlarm,
+      boolean diskAlarm) {
     List<Integer> ids = ids();
     List<Integer> hears =
         ids.stream().filter(id -> id == self.brokerId() || contact(id) == Contact.HEARD).toList();
@@ -139,7 +150,8 @@ public final class MemberTracker {
             hears,
             epochs(),
             drain.isDrained(),
-            maintenance);
+            maintenance,
+            stalled);
     return CompletableFuture.allOf(
         ids.stream()
             .filter(id -> id == self.brokerId() || cluster.liveBrokers().contains(id))
@@ -301,7 +313,7 @@ public final class MemberTracker {
             brokerId,
             id ->
                 new Heard(
-                    new Beat(id, true, false, false, false, 0, List.of(), 0, false, false),
+                    new Beat(id, true, false, false, false, 0, List.of(), 0, false, false, false),
                     null,
                     clock.monotonicMs(),
                     0,
@@ -327,20 +339,38 @@ public final class MemberTracker {
         .toList();
   }
 
-  /**
-   * Returns whether the leaders of all durable queues are warm, and none of their beats is overdue.
-   */
-  public boolean areShardsLed() {
-    return Stream.of(InternalTopic.CLASSIC, InternalTopic.QUORUM)
-        .flatMap(topic -> cluster.partitions(topic.topic()).stream())
-        .allMatch(
-            partition -> {
-              Heard last = heard.get(partition.leader());
-              return last != null
-                  && last.beat.running
-                  && last.beat.warm
-                  && clock.monotonicMs() - last.atMs < OVERDUE_MS;
-            });
+  /** Judges the shards, and warns once of a long outage. Runs on the control lane. */
+  public ShardHealth checkShards() {
+    List<Member> members = all();
+    Stream<Integer> leaders =
+        Stream.of(InternalTopic.CLASSIC, InternalTopic.QUORUM)
+            .flatMap(topic -> cluster.partitions(topic.topic()).stream())
+            .map(Placement::leader);
+    // Every member has shards for transient queues, until its run has ended.
+    List<Integer> failing =
+        Stream.concat(
+                leaders,
+                members.stream().filter(member -> !member.hasEnded()).map(Member::brokerId))
+            .distinct()
+            .filter(id -> !serves(id))
+            .toList();
+    if (failing.isEmpty()) {
+      warnAtMs = clock.monotonicMs() + LONG_OUTAGE_MS;
+    } else if (clock.monotonicMs() >= warnAtMs) {
+      warnAtMs = Long.MAX_VALUE;
+      log.warn(
+          "Some AMQP queues have been unavailable for a minute. Until they are back, no queue with a dead letter exchange expires leaders={}",
+          failing.stream().map(id -> id < 0 ? "none" : id.toString()).toList());
+    }
+    return new ShardHealth(failing.isEmpty(), epochs(), members.size() > 1);
+  }
+
+  private boolean serves(int brokerId) {
+    Heard last = heard.get(brokerId);
+    return last != null
+        && last.beat.running
+        && !last.beat.stalled
+        && clock.monotonicMs() - last.atMs < ShardHealth.SILENCE_MS;
   }
 
   /** Returns whether this node is cut off from more than half of the members. */

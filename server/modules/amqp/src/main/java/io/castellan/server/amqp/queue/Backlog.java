@@ -150,11 +150,6 @@ public final class Backlog {
     return 100L * (returned.size() + requeued.size());
   }
 
-  /** Returns the latest time at which a message expires, or 0. Visits every message. */
-  long lastExpiryMs() {
-    return index.lastExpiryMs();
-  }
-
   public long count() {
     return index.count();
   }

@@ -354,17 +354,6 @@ public final class MessageIndex {
     }
   }
 
-  long lastExpiryMs() {
-    long lastMs = 0;
-    for (Chunk chunk : chunks.values()) {
-      for (long bits = chunk.present; bits != 0 && chunk.expiries != null; bits &= bits - 1) {
-        long atMs = chunk.expiries[Long.numberOfTrailingZeros(bits)];
-        lastMs = atMs == NEVER ? lastMs : Math.max(lastMs, atMs);
-      }
-    }
-    return lastMs;
-  }
-
   boolean anyDelivered() {
     return chunks.values().stream()
         .anyMatch(chunk -> (chunk.delivered & chunk.present & ~chunk.dead) != 0);

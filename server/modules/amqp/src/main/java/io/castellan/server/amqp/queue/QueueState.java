@@ -3,6 +3,7 @@ package io.castellan.server.amqp.queue;
 import static io.castellan.server.amqp.queue.MessageIndex.NEVER;
 import static java.util.Objects.requireNonNull;
 
+import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
@@ -88,6 +89,12 @@ public final class QueueState {
      * @param anywhere whether to add the time in which other queues had no owner
      */
     long downtimeMs(boolean anywhere);
+
+    /** Returns for how long the outage of another node may go unnoticed. */
+    long graceMs();
+
+    /** Converts the owner's time, which never goes back, for display. */
+    long wallClockMs(long timeMs);
   }
 
   private enum Phase {
@@ -207,16 +214,20 @@ public final class QueueState {
     if (settings.expiresMs() <= Arguments.MAX_TTL_MS) {
       // Only a queue that passes messages on must wait for those that other queues owe it.
       boolean forwards = settings.deadLetterExchange() != null;
-      // The messages' deadlines may come from a clock that was ahead of this one.
-      long fromMs =
-          forwards && settings.messageTtlMs() <= settings.expiresMs()
-              ? Math.max(nowMs, backlog.lastExpiryMs() - settings.messageTtlMs())
-              : nowMs;
       expiry =
-          new QueueExpiry(
-              Math.max(keptUntilMs, fromMs + settings.expiresMs()),
-              () -> owner.downtimeMs(forwards));
+          new QueueExpiry(Math.max(keptUntilMs, nowMs + settings.expiresMs()), owner, forwards);
     }
+  }
+
+  /** Follows a change of any shard's leader, and returns whether that concerns this queue. */
+  public boolean onFailover(long nowMs) {
+    if (expiry == null || settings.deadLetterExchange() == null) {
+      return false;
+    }
+    // Invariant: a new leader whose clock is behind may let its messages wait for their whole TTL
+    // again, and cannot know that. So the queues that they have yet to pass start again too.
+    expiry.postponeTo(nowMs + settings.expiresMs());
+    return true;
   }
 
   private void use(long nowMs) {
@@ -258,12 +269,9 @@ public final class QueueState {
     return nowMs < Math.max(pausedUntilMs, claimsDueMs);
   }
 
-  /** Keeps the short waits from lasting until the clock has caught up again. */
-  public void onClockSetBack(long nowMs) {
-    pausedUntilMs = Math.min(pausedUntilMs, nowMs + CLAIM_MS);
-    claimsDueMs = Math.min(claimsDueMs, nowMs + MAX_CLAIM_MS);
-    keptUntilMs = Math.min(keptUntilMs, nowMs + SILENCE_MS);
-    deadLettersPausedUntilMs = Math.min(deadLettersPausedUntilMs, nowMs + DEAD_LETTER_RETRY_MS);
+  /** Returns whether none of its dead letters has left for a long time. */
+  public boolean isStalled() {
+    return stalled;
   }
 
   /** Returns whether the length limit refuses a message. */
@@ -283,7 +291,16 @@ public final class QueueState {
   private boolean pushesBack(Message message) {
     // Invariant: a stall refuses only what a publisher can send again. A dead letter or a delayed
     // message was confirmed long ago, and its last queue would drop it.
-    return stalled && !message.hasDied() && message.headers().get("x-delay") == null;
+    return stalled && !isForwarded(message);
+  }
+
+  /** Returns whether it is a dead letter, or has waited in an exchange, which negates its delay. */
+  private static boolean isForwarded(Message message) {
+    if (message.hasDied()) {
+      return true;
+    }
+    FieldValue delay = message.headers().get("x-delay");
+    return delay != null && delay.value() instanceof Number ms && ms.longValue() < 0;
   }
 
   private boolean exceedsLimit(long more, long moreBytes) {
@@ -300,6 +317,9 @@ public final class QueueState {
 
   /** Gives a message its id and expiry. The owner stores it, and passes it to {@link #enqueue}. */
   public Entry newEntry(Message message, long location, long nowMs) {
+    if (expiry != null) {
+      expiry.onPublished(settings.deadLetterExchange() != null && isForwarded(message));
+    }
     int priority =
         settings.type() == QueueType.QUORUM
             ? (message.priority() >= URGENT_PRIORITY ? 1 : 0)
@@ -320,9 +340,6 @@ public final class QueueState {
   public void enqueue(Entry message, boolean rejected, long nowMs) {
     published++;
     publishedMs = nowMs;
-    if (expiry != null) {
-      expiry.onPublished();
-    }
     if (rejected) {
       drop(message, DeathReason.MAXLEN);
     } else if (settings.type() == QueueType.DELAY) {
@@ -814,7 +831,7 @@ public final class QueueState {
         delivered,
         redelivered,
         acked,
-        Math.max(usedMs, publishedMs),
+        owner.wallClockMs(Math.max(usedMs, publishedMs)),
         backlog.deadCount(),
         backlog.deadBytes());
   }

@@ -60,6 +60,9 @@ final class Block {
   /** A queue and its {@link QueueEnd}. Without one, the queue is in service again. */
   private static final int ENDED = 5;
 
+  /** The {@link LeaderClock}'s time. It ends each block after which the shard has messages. */
+  private static final int TIME = 6;
+
   /** The stored code of a reason is its index. */
   static final List<DeathReason> DEATHS =
       List.of(
@@ -97,6 +100,8 @@ final class Block {
     default void named(long queue, QueueName name) {}
 
     default void ended(long queue, @Nullable QueueEnd end) {}
+
+    default void time(long timeMs) {}
 
     default void deleted(long queue) {}
 
@@ -197,6 +202,7 @@ final class Block {
           visitor.named(
               in.readLong(), new QueueName(RecordCodec.readString(in), RecordCodec.readString(in)));
       case ENDED -> visitor.ended(in.readLong(), in.isReadable() ? QueueEnd.read(in) : null);
+      case TIME -> visitor.time(in.readLong());
       case DELETED -> visitor.deleted(in.readLong());
       case RENUMBERED -> visitor.renumbered(in.readLong(), in.readLong());
       default -> {}
@@ -365,6 +371,10 @@ final class Block {
               end.write(changes);
             }
           });
+    }
+
+    void time(long timeMs) {
+      extension(TIME, () -> changes.writeLong(timeMs));
     }
 
     void deleted(long queue) {

@@ -26,6 +26,7 @@ final class BlockCommitter {
     List<BodyReader.Read> reads = new ArrayList<>();
     final List<Runnable> actions = new ArrayList<>();
     long endOffset;
+    long sealedMs;
     boolean committed;
   }
 
@@ -35,7 +36,7 @@ final class BlockCommitter {
   }
 
   private final RecordLog log;
-  private final int epoch;
+  private final LeaderClock clock;
   private final Lane lane;
   private final ShardStore store;
   private final FailureListener listener;
@@ -47,9 +48,10 @@ final class BlockCommitter {
   private boolean reading;
   private boolean stopped;
 
-  BlockCommitter(RecordLog log, int epoch, Lane lane, ShardStore store, FailureListener listener) {
+  BlockCommitter(
+      RecordLog log, LeaderClock clock, Lane lane, ShardStore store, FailureListener listener) {
     this.log = log;
-    this.epoch = epoch;
+    this.clock = clock;
     this.lane = lane;
     this.store = store;
     this.listener = listener;
@@ -89,6 +91,7 @@ final class BlockCommitter {
     }
     Batch batch = open;
     open = new Batch();
+    batch.sealedMs = lane.clock().monotonicMs();
     batches.add(batch);
     if (writer.isEmpty()) {
       // With nothing to append, the batch only waits for those before it. That does not prove that
@@ -97,11 +100,16 @@ final class BlockCommitter {
       onAppended(batch, true);
       return;
     }
+    // Invariant: the last block has the time, and it is not deleted before the messages are.
+    if (store.hasMessages()) {
+      store.time(clock.nowMs());
+      writer.time(store.timeMs());
+    }
     RecordLog.Entry block = writer.seal();
     batch.endOffset = writer.offset();
-    store.onBlock(block, epoch);
+    store.onBlock(block, clock.epoch);
     bodies.cache(block);
-    log.append(epoch, List.of(block), ok -> lane.executeInline(() -> onAppended(batch, ok)));
+    log.append(clock.epoch, List.of(block), ok -> lane.executeInline(() -> onAppended(batch, ok)));
   }
 
   private void onAppended(Batch batch, boolean ok) {
@@ -151,6 +159,11 @@ final class BlockCommitter {
     } else {
       fail("a message cannot be read: " + failure.getMessage(), true);
     }
+  }
+
+  /** Returns the monotonic time before which all that was sealed has taken effect. */
+  long committedMs() {
+    return isIdle() ? lane.clock().monotonicMs() : batches.getFirst().sealedMs;
   }
 
   boolean isIdle() {

@@ -66,6 +66,7 @@ final class DeadLetterWindow {
   }
 
   private final Lane lane;
+  private final LeaderClock clock;
   private final ShardHost host;
   private final BlockCommitter committer;
   private final Consumer<QueueState> advance;
@@ -79,8 +80,13 @@ final class DeadLetterWindow {
   private boolean stopped;
 
   DeadLetterWindow(
-      Lane lane, ShardHost host, BlockCommitter committer, Consumer<QueueState> advance) {
+      Lane lane,
+      LeaderClock clock,
+      ShardHost host,
+      BlockCommitter committer,
+      Consumer<QueueState> advance) {
     this.lane = lane;
+    this.clock = clock;
     this.host = host;
     this.committer = committer;
     this.advance = advance;
@@ -191,7 +197,7 @@ final class DeadLetterWindow {
 
   private void onForwarded(
       QueueState queue, Source source, Entry entry, boolean deferred, boolean again) {
-    long nowMs = lane.clock().wallClockMs();
+    long nowMs = clock.nowMs();
     if (deferred) {
       source.deferred.add(entry);
     } else {

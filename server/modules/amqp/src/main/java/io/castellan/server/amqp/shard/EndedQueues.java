@@ -5,9 +5,13 @@ import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.queue.QueueState;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the dead letters of expired and deleted queues moving. Their names are free meanwhile.
@@ -17,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * from the log alone. Owned by the shard's lane.
  */
 final class EndedQueues {
+  private static final Logger log = LoggerFactory.getLogger(EndedQueues.class);
+
   private final int epoch;
   private final int previousEpoch;
   private final ShardStore store;
@@ -25,6 +31,8 @@ final class EndedQueues {
 
   /** The queues that forward dead letters without a definition. */
   private final Map<Long, QueueState> draining = new HashMap<>();
+
+  private final Set<Long> warned = new HashSet<>();
 
   EndedQueues(int epoch, ShardStore store, Block.Writer writer, ShardLeader leader) {
     this.epoch = epoch;
@@ -99,11 +107,27 @@ final class EndedQueues {
     return true;
   }
 
+  /** Names the queues whose dead letters are stuck, since no list shows them. */
+  void warnOfStalls() {
+    for (QueueState queue : draining.values()) {
+      if (queue.isStalled() && warned.add(queue.id())) {
+        log.warn(
+            "The dead letters of an expired or deleted queue wait for a target that is full or unavailable. Make room there, or delete the target to drop them vhost={} queue={} messages={} exchange={} routingKey={}",
+            queue.definition().vhost(),
+            queue.definition().name(),
+            store.count(queue.id()),
+            queue.settings().deadLetterExchange(),
+            queue.settings().deadLetterKey());
+      }
+    }
+  }
+
   boolean isAnyDrained() {
     return draining.values().stream().anyMatch(queue -> !queue.isDraining());
   }
 
   void stop(long id) {
+    warned.remove(id);
     Optional.ofNullable(draining.remove(id)).ifPresent(leader::release);
   }
 }

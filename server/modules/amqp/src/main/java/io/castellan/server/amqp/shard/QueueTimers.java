@@ -8,7 +8,6 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -18,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Advances a leader's queues at their deadlines, overdue ones in the order of those. A queue costs
  * nothing until then.
  *
- * <p>The deadlines are times of the wall clock, which may jump, while a lane's timers are
- * monotonic. So only the nearest gets a timer, and only when it is close. Owned by the shard's
- * lane.
+ * <p>The deadlines are times of the {@link LeaderClock}, which may jump ahead, while a lane's
+ * timers are monotonic. So only the nearest gets a timer, and only when it is close. Owned by the
+ * shard's lane.
  */
 final class QueueTimers {
   private static final long NEAR_MS = 1000;
@@ -75,14 +74,7 @@ final class QueueTimers {
 
   /** Runs a few times a second, and at the nearest deadline. */
   void tick() {
-    long nowMs = clock.nowMs();
-    if (clock.pollSetBack()) {
-      for (Timer timer : List.copyOf(timers)) {
-        timer.queue.onClockSetBack(nowMs);
-        advance.accept(timer.queue);
-      }
-    }
-    fire(nowMs);
+    fire(clock.nowMs());
     disarm();
     arm();
   }

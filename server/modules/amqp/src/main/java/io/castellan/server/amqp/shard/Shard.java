@@ -59,6 +59,7 @@ final class Shard {
 
   private @Nullable ShardStore store;
   private @Nullable ShardLeader leader;
+  private @Nullable LeaderClock clock;
   private int epoch = RecordLog.FOLLOWER;
 
   /** Counts the changes of role. A read that began before one may be of truncated blocks. */
@@ -72,6 +73,7 @@ final class Shard {
   private int failures;
   private long retryAtMs = Long.MIN_VALUE;
   private volatile boolean warm;
+  private volatile long committedMs = Long.MIN_VALUE;
 
   /** Whether the store has caught up with the log once. Unlike warmth, it outlasts a failover. */
   private volatile boolean loaded;
@@ -116,6 +118,13 @@ final class Shard {
     return state != null && state.endOffset() > 0 && (!loaded || (elected && restarted));
   }
 
+  /**
+   * Returns whether the replica leads, and neither its lane nor its log stalls. Any thread may ask.
+   */
+  boolean isServing() {
+    return committedMs > lane.clock().monotonicMs() - Forwarding.STALL_MS;
+  }
+
   /** Completes once the replica leads, or is not about to. */
   CompletableFuture<Void> whenSettled() {
     step();
@@ -153,6 +162,7 @@ final class Shard {
   }
 
   void tick() {
+    withLeader(current -> committedMs = current.committedMs());
     step();
     keepSnapshot();
     long offset = store == null ? 0 : store.endOffset();
@@ -250,8 +260,12 @@ final class Shard {
     loaded = true;
     replaying.startAt(state.startOffset());
     if (epoch != RecordLog.FOLLOWER && definitions.version() != Definitions.UNKNOWN) {
+      // Invariant: the shard's time falls behind only with a new epoch, which all nodes notice.
+      if (clock == null || clock.epoch != epoch) {
+        clock = new LeaderClock(lane.clock(), epoch, replaying.timeMs());
+      }
       leader =
-          new ShardLeader(id, records, epoch, replaying, lane, host, restarted, turn, this::fail);
+          new ShardLeader(id, records, clock, replaying, lane, host, restarted, turn, this::fail);
       restarted = false;
       if (from > 0) {
         leader.afterCommit(() -> failures = 0);

@@ -1,5 +1,6 @@
 package io.castellan.server.amqp.shard;
 
+import io.castellan.server.amqp.catalog.ShardHealth;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueDeletion;
 import io.castellan.server.amqp.definition.ShardId;
@@ -20,8 +21,7 @@ public interface ShardHost {
 
   void deleteQueue(long id);
 
-  /** Returns whether every replicated shard has a leader that runs and has replayed its logs. */
-  boolean areShardsLed();
+  ShardHealth shardHealth();
 
   MessageMemory memory();
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.amqp.protocol.FieldTable;
+import io.castellan.server.amqp.catalog.ShardHealth;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueType;
@@ -47,6 +48,11 @@ final class ShardLeader implements QueueState.Owner {
 
   private static final long RETRY_MS = 5;
 
+  /**
+   * How old the stored time may get while the next leader could not tell it from the wall clock.
+   */
+  private static final long STORE_TIME_MS = 60_000;
+
   private final ShardId id;
   private final ShardStore store;
   private final Lane lane;
@@ -77,6 +83,7 @@ final class ShardLeader implements QueueState.Owner {
   private final Set<Long> claimed = new HashSet<>();
   private @Nullable Set<Long> expected;
 
+  private ShardHealth health;
   private long tickOffset;
   private boolean stopped;
 
@@ -89,7 +96,7 @@ final class ShardLeader implements QueueState.Owner {
   ShardLeader(
       ShardId id,
       RecordLog log,
-      int epoch,
+      LeaderClock clock,
       ShardStore store,
       Lane lane,
       ShardHost host,
@@ -100,14 +107,15 @@ final class ShardLeader implements QueueState.Owner {
     this.store = store;
     this.lane = lane;
     this.host = host;
-    committer = new BlockCommitter(log, epoch, lane, store, onFailure);
+    this.clock = clock;
+    health = host.shardHealth();
+    committer = new BlockCommitter(log, clock, lane, store, onFailure);
     writer = committer.writer();
     cleaner = new ShardCleaner(log, lane, store, committer, this::seal, host, turn);
-    clock = new LeaderClock(lane.clock());
     timers = new QueueTimers(lane, clock, this::advance);
     ledger = new QueueLedger(lane.clock());
-    ended = new EndedQueues(epoch, store, writer, this);
-    deadLetters = new DeadLetterWindow(lane, host, committer, this::advance);
+    ended = new EndedQueues(clock.epoch, store, writer, this);
+    deadLetters = new DeadLetterWindow(lane, clock, host, committer, this::advance);
     orphans = new OrphanedMessages(id, log, store, committer, lane, host, this, ended);
 
     for (long queue : store.queues()) {
@@ -486,8 +494,9 @@ final class ShardLeader implements QueueState.Owner {
 
   /** Runs a few times a second, and visits no idle queue. See {@link ShardCleaner#tick}. */
   void tick(boolean rolled) {
-    clock.tick(host.areShardsLed());
+    keepTime();
     timers.tick();
+    ended.warnOfStalls();
     orphans.check();
     cleaner.tick(rolled);
     deadLetters.tick();
@@ -497,6 +506,27 @@ final class ShardLeader implements QueueState.Owner {
       committer.clearCache();
     }
     tickOffset = writer.offset();
+  }
+
+  private void keepTime() {
+    long epochs = health.epochs();
+    health = host.shardHealth();
+    clock.tick(health.served());
+    if (epochs != health.epochs()) {
+      long nowMs = nowMs();
+      for (QueueState queue : queues.values()) {
+        if (queue.onFailover(nowMs)) {
+          touched.add(queue);
+        }
+      }
+    }
+    if (clock.aheadMs() > 0 && store.hasMessages() && nowMs() - store.timeMs() >= STORE_TIME_MS) {
+      writer.begin();
+    }
+  }
+
+  long committedMs() {
+    return committer.committedMs();
   }
 
   List<Long> activeConsumers() {
@@ -571,6 +601,16 @@ final class ShardLeader implements QueueState.Owner {
   public void forward(QueueState queue, Entry entry) {
     Queue heir = orphans.heir(queue.id());
     deadLetters.forward(queue, heir != null ? heir : queue.definition(), heir != null, entry);
+  }
+
+  @Override
+  public long graceMs() {
+    return health.clustered() ? ShardHealth.NOTICE_MS : 0;
+  }
+
+  @Override
+  public long wallClockMs(long timeMs) {
+    return timeMs - clock.aheadMs();
   }
 
   @Override

@@ -33,7 +33,7 @@ record ShardSnapshot(
    * Any other version is ignored, and the log replayed. Raise it also for a new kind of entry in
    * {@link Block}: a release that skips the kind writes snapshots that lack its effect.
    */
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
 
   private static final int PART_BYTES = 64 << 10;
 
@@ -73,12 +73,13 @@ record ShardSnapshot(
       List<LogRegion> regions,
       List<Logged<Mark>> marks,
       Map<Long, Logged<QueueName>> names,
-      Map<Long, Logged<QueueEnd>> ends) {}
+      Map<Long, Logged<QueueEnd>> ends,
+      long timeMs) {}
 
   @Override
   public void writeTo(ReplicaSnapshots.Sink sink) throws IOException {
     Encoder out = new Encoder(sink);
-    out.entry(HEADER, VERSION, startOffset, lastEpoch);
+    out.entry(HEADER, VERSION, startOffset, lastEpoch, tables.timeMs);
     for (LogRegion region : tables.regions) {
       out.entry(REGION, region.firstOffset, region.endOffset, region.bytes, region.liveBytes);
       for (int i = 0; i < region.sharedCount(); i++) {
@@ -179,6 +180,7 @@ record ShardSnapshot(
     private ByteBuf in = Unpooled.EMPTY_BUFFER;
     private Backlog backlog = new Backlog();
     private long startOffset;
+    private long timeMs;
     private int lastEpoch;
     private long id;
     private long location;
@@ -201,7 +203,7 @@ record ShardSnapshot(
 
     /** Returns the store, once all parts have been read. */
     ShardStore finish() {
-      store.restore(startOffset, lastEpoch, new Tables(regions, marks, names, ends));
+      store.restore(startOffset, lastEpoch, new Tables(regions, marks, names, ends, timeMs));
       return store;
     }
 
@@ -213,6 +215,7 @@ record ShardSnapshot(
           }
           startOffset = next();
           lastEpoch = (int) next();
+          timeMs = next();
         }
         case REGION -> regions.add(new LogRegion(next(), next(), next(), next()));
         case SHARED -> {

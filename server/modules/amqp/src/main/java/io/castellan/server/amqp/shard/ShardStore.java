@@ -62,6 +62,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   private long appendedBytes;
   private long logBytes;
   private long liveBytes;
+  private long timeMs;
   private long messageCount;
   private long lastSalvagedOffset = -1;
 
@@ -97,7 +98,8 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
             regions.values().stream().map(LogRegion::snapshot).toList(),
             List.copyOf(marks.values()),
             new HashMap<>(names),
-            new HashMap<>(ends));
+            new HashMap<>(ends),
+            timeMs());
     return new ShardSnapshot(startOffset, lastEpoch, tables, messages);
   }
 
@@ -106,6 +108,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     // A crash can take a log's start back. The store's follows, so that it is deleted again.
     startOffset = Math.min(startOffset, savedStartOffset);
     lastEpoch = epoch;
+    timeMs = tables.timeMs();
     regions.clear();
     for (LogRegion region : tables.regions()) {
       regions.put(region.firstOffset, region);
@@ -163,6 +166,9 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   void replay(RecordLog.Entry block, int epoch) {
     if (block.offset() != endOffset()) {
       throw new IllegalArgumentException("offset " + endOffset() + " is missing");
+    }
+    if (!Block.isSalvaged(requireNonNull(block.value()))) {
+      time(0); // A release that writes no time takes its deadlines from the wall clock.
     }
     Block.read(block.offset(), requireNonNull(block.value()), this);
     if (Block.isSalvaged(requireNonNull(block.value()))) {
@@ -415,6 +421,22 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   @Nullable QueueEnd end(long queue) {
     Logged<QueueEnd> end = ends.get(queue);
     return end == null ? null : end.value;
+  }
+
+  @Override
+  public void time(long newTimeMs) {
+    long before = timeMs;
+    undo(() -> timeMs = before);
+    timeMs = newTimeMs;
+  }
+
+  /** Returns the time of the last block, or 0 if no deadline depends on it. */
+  long timeMs() {
+    return hasMessages() ? timeMs : 0;
+  }
+
+  boolean hasMessages() {
+    return messageCount > 0;
   }
 
   Set<Long> endedQueues() {

@@ -211,6 +211,12 @@ public final class Shards implements AutoCloseable {
     }
   }
 
+  /** Returns whether a shard that this node should lead is not served. */
+  public boolean isAnyStalled() {
+    return shards.values().stream()
+        .anyMatch(shard -> !shard.isServing() && leader(cluster, shard.id) == self.brokerId());
+  }
+
   public boolean isWarm() {
     return shards.values().stream().allMatch(Shard::isWarm);
   }

@@ -6,13 +6,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.castellan.server.amqp.MemoryCluster;
+import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.ShardId;
+import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.shard.Forwarding;
+import io.castellan.server.amqp.shard.Forwarding.Result;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -155,6 +163,59 @@ class DeadLetterRouterTest {
     declare("new", Map.of());
     channel.queueBind("new", "amq.fanout", "");
     awaitCount("new", 2);
+  }
+
+  @Test
+  void aPostponedOfferIsMadeAfterThreeMinutes() throws Exception {
+    declare(
+        "full",
+        Map.of(
+            "x-max-length",
+            1,
+            "x-overflow",
+            "reject-publish-dlx",
+            "x-dead-letter-exchange",
+            "none"));
+    assertEquals(Result.STORED, offer("full", new HashMap<>()));
+    Map<Long, Long> nextOfferMs = new HashMap<>();
+    assertEquals(Result.REFUSED, offer("full", nextOfferMs));
+    channel.queuePurge("full");
+    assertEquals(Result.REFUSED, offer("full", nextOfferMs));
+    nextOfferMs.replaceAll((queue, atMs) -> atMs - 180_000);
+    assertEquals(Result.STORED, offer("full", nextOfferMs));
+  }
+
+  private Result offer(String name, Map<Long, Long> nextOfferMs) throws Exception {
+    AmqpBroker broker = cluster.server(0).broker();
+    Queue queue = requireNonNull(broker.definitions().queue("/", name));
+    Message message =
+        new Message("", "", List.of(), new byte[2], new byte[1], true, 0, Message.NO_TTL);
+    CompletableFuture<Result> result = new CompletableFuture<>();
+    broker.forward(
+        new Forwarding(
+            queue,
+            QueueSettings.unlimited(queue.type()),
+            message,
+            null,
+            true,
+            nextOfferMs,
+            new AtomicBoolean()),
+        result::complete);
+    return result.get();
+  }
+
+  @Test
+  void aDelayQueueExpiresOnceAStalledShardCommitsAgain() throws Exception {
+    AmqpBroker broker = cluster.server(0).broker();
+    ShardId stalled = declare("stalled", Map.of("x-queue-type", "quorum"));
+    Await.strictly("all shards are served", () -> broker.shardHealth().served());
+    cluster.log(stalled.topic(), stalled.partition()).hold();
+    channel.basicPublish("", "stalled", null, new byte[1]);
+    Await.strictly("the stall is noticed", () -> !broker.shardHealth().served());
+    cluster.log(stalled.topic(), stalled.partition()).release();
+    channel.queueDeclare(
+        "q", true, false, false, Map.of("x-expires", 600, "x-dead-letter-exchange", ""));
+    Await.strictly("the queue expires", () -> broker.definitions().queue("/", "q") == null);
   }
 
   @Test

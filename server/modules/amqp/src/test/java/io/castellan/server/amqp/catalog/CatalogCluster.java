@@ -176,10 +176,12 @@ final class CatalogCluster implements AutoCloseable {
     private final Lane lane = new Lane("control", Integer.MAX_VALUE, clock, (failed, cause) -> {});
     private final StateBudget.Scope budget = StateBudget.PROCESS.scope();
     private final PeerLinks peers;
-    private final MemberTracker members;
+    final MemberTracker members;
     private Consumer<Channel> acceptor = Channel::close;
     private Placement known = placement;
     boolean joined;
+    boolean warm = true;
+    boolean stalled;
     boolean paused;
     boolean lostExclusives;
 
@@ -253,7 +255,7 @@ final class CatalogCluster implements AutoCloseable {
     void tick() {
       if (!paused) {
         known = placement;
-        var unused = members.announce(self, true, true, false, false);
+        var unused = members.announce(self, true, warm, stalled, false, false);
         lane.execute(catalog::refresh);
       }
     }

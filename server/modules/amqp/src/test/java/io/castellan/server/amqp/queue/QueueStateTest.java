@@ -44,7 +44,7 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   private void publishOne(long number, int priority, long ttlMs) {
     Entry entry =
         queue.newEntry(
-            new Message("", "", List.of(), new byte[0], new byte[1], true, priority, ttlMs),
+            new Message("", "", List.of(), new byte[2], new byte[1], true, priority, ttlMs),
             number,
             nowMs);
     ids.put(number, entry.id());
@@ -286,12 +286,11 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   }
 
   @Test
-  void anOwnerWhoseClockIsBehindKeepsADelayQueueUntilItsMessagesAreDue() {
-    backlog.add(new Entry(1, 1, 1, 1, 5030, true, false, 0));
-    queue = delayQueue(30, 100);
-    queue.advance(queue.deadlineMs());
-    expect("1 expired");
-    assertEquals(5100, queue.deadlineMs());
+  void anOldMessageDoesNotKeepAQueueWhoseTtlAPolicyHasLowered() {
+    publishOne(1, 0, 1_000_000);
+    queue.configure(delayQueue(30, 100).settings(), 0);
+    queue.advance(100);
+    expect("deleted");
   }
 
   @Test
@@ -308,6 +307,7 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
     queue.advance(queue.deadlineMs());
     assertTrue(queue.rejects(message));
     assertFalse(queue.rejects(DeathReason.EXPIRED.deadLetter(message, "other", "", null, 0)));
+    assertTrue(queue.rejects(message.withHeader("x-delay", FieldValue.of(0))));
     assertFalse(queue.rejects(message.withHeader("x-delay", FieldValue.of(-5))));
   }
 
@@ -315,13 +315,6 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   void aPolicysExpiryCountsFromWhenItIsSet() {
     queue.configure(delayQueue(30, 100).settings(), 5000);
     assertEquals(5100, queue.deadlineMs());
-  }
-
-  @Test
-  void aClockThatIsSetBackDoesNotProlongThePauseForClaims() {
-    queue.pause(3_600_000);
-    queue.onClockSetBack(0);
-    assertEquals(QueueState.CLAIM_MS, queue.deadlineMs());
   }
 
   @Test
@@ -342,6 +335,16 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   @Override
   public void forward(QueueState from, Entry message) {
     transcript.add(message.location() + " " + requireNonNull(message.death()).label());
+  }
+
+  @Override
+  public long graceMs() {
+    return 0;
+  }
+
+  @Override
+  public long wallClockMs(long timeMs) {
+    return timeMs;
   }
 
   @Override

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
-import io.castellan.server.amqp.catalog.MemberTracker;
+import io.castellan.server.amqp.catalog.ShardHealth;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.ChangeRules;
 import io.castellan.server.amqp.definition.Definition;
@@ -24,6 +24,7 @@ import io.castellan.server.amqp.queue.Event.Status;
 import io.castellan.server.amqp.queue.Op;
 import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -67,7 +69,8 @@ class ConservationSimulationTest {
         only == null ? LongStream.range(0, Seeds.count(60)).toArray() : new long[] {only}) {
       World world = new World(seed);
       try {
-        world.run(seed % 3 == 0);
+        world.setsClockBack = seed % 3 == 0;
+        world.run();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
       }
@@ -113,6 +116,82 @@ class ConservationSimulationTest {
   }
 
   /**
+   * Sends a job through two delay queues. The second expires a second after the job is due there.
+   */
+  private static World chain(int firstTtlMs) {
+    World world = new World(0);
+    world.pass(500);
+    world.declare("last", new Rules(1000, firstTtlMs + 2000L, NONE, WORK, false), 0, last -> {});
+    world.declare("first", Rules.delay(firstTtlMs, "last"), 1, first -> world.publish(first, 1, 4));
+    return world;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true,1300", "true,2500", "true,20000", "false,1300", "false,20000"})
+  void aTightChainSurvivesAnOutageJustBeforeItsJobIsDue(boolean pauses, int outageMs) {
+    World world = chain(5000);
+    SimulatedShard first = world.shards.get(1);
+    world.pass(4900);
+    first.paused = pauses;
+    first.stalled = true;
+    world.pass(outageMs);
+    first.paused = false;
+    first.stalled = false;
+    world.pass(2000);
+    assertEquals(1, world.work.storedMs.size());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"20000,21000", "70000,11000"})
+  void aChainSurvivesANewLeaderWhoseClockIsBehind(int ttlMs, int maxWaitMs) {
+    World world = chain(ttlMs);
+    world.pass(1000);
+    world.wallMs -= 3_600_000;
+    world.pass(ttlMs - 2000);
+    world.shards.get(1).failOver(world.random);
+    world.pass(maxWaitMs + 1000);
+    assertEquals(1, world.work.storedMs.size());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aClockThatIsSetBackMakesAJobNeitherLateNorEarly(boolean corrected) {
+    World world = chain(5000);
+    world.pass(1000);
+    world.wallMs -= 3_600_000;
+    world.pass(1000);
+    world.wallMs += corrected ? 3_600_000 : 0;
+    world.pass(3900);
+    assertEquals(0, world.work.storedMs.size());
+    world.pass(1000);
+    assertEquals(1, world.work.storedMs.size());
+    long idleMs = world.wallMs - world.work.shard.report(0).changed().get(0).stats().idleSinceMs();
+    assertTrue(idleMs >= 0 && idleMs < 3000, "idle for " + idleMs);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theStuckDeadLettersOfAnExpiredQueueAreLoggedWithRemedies(boolean deletesTarget) {
+    World world = new World(0);
+    world.refusing = true;
+    world.declare(
+        "q", new Rules(1, 1000, NONE, WORK, true), 1, queue -> world.publish(queue, 1, 4));
+    try (LoggerCapture log = new LoggerCapture(EndedQueues.class)) {
+      world.pass(40_000);
+      assertEquals(1, log.lines().size());
+      assertTrue(log.lines().get(0).contains("queue=q messages=1"));
+    }
+    if (deletesTarget) {
+      world.deleteDefinition(world.work.id);
+    } else {
+      world.refusing = false;
+    }
+    world.pass(2000);
+    assertEquals(deletesTarget ? 0 : 1, world.work.storedMs.size());
+    assertEquals(world.work.storedMs.size(), world.messages());
+  }
+
+  /**
    * A queue's arguments.
    *
    * @param target the queue for its dead letters, or an empty string
@@ -147,7 +226,7 @@ class ConservationSimulationTest {
     final Rules rules;
     final SimulatedShard shard;
 
-    /** The confirmed messages, each with the latest time that the clock had shown by then. */
+    /** The confirmed messages, each with the time of its confirm. */
     final Map<Integer, Long> storedMs = new LinkedHashMap<>();
 
     final Set<Integer> delivered = new HashSet<>();
@@ -157,6 +236,7 @@ class ConservationSimulationTest {
     /** Acknowledged, stored in the target, or without a target that exists. */
     final Set<Integer> left = new HashSet<>();
 
+    boolean moved;
     long usedMs;
     long deletedMs = NONE;
 
@@ -178,7 +258,9 @@ class ConservationSimulationTest {
         gone.removeIf(number -> deletedMs != NONE && refused.contains(number));
         gone.removeIf(number -> delivered.contains(number) && !rejected.contains(number));
         assertTrue(gone.size() <= rules.maxLength, () -> "lost beyond the limit of " + rules);
-        long endMs = Math.min(deletedMs, usedMs + rules.expiresMs) - setBackMs;
+        // Under a new leader whose clock is behind, a TTL may start again, as x-expires does.
+        boolean mayBeLate = moved && (deletedMs != NONE || rules.ttlMs > rules.expiresMs);
+        long endMs = Math.min(deletedMs, usedMs + rules.expiresMs) - (mayBeLate ? setBackMs : 0);
         gone.removeIf(
             number ->
                 !rejected.contains(number)
@@ -203,11 +285,11 @@ class ConservationSimulationTest {
     final Model work;
     long elapsedMs;
     long wallMs = 1_000_000_000;
-    long latestWallMs;
     long setBackMs;
-    long allLedMs;
+    long allServedMs;
     int lastNumber;
     int outlived;
+    boolean setsClockBack;
     boolean refusing;
     boolean catalogDown;
 
@@ -224,14 +306,19 @@ class ConservationSimulationTest {
       work = create(WORK, new Rules(NONE, NONE, NONE, "", false), 0);
     }
 
-    void run(boolean setsClockBack) {
+    /** Returns a time that no shard's is slower than, unless it has a new leader. */
+    long nowMs() {
+      return setsClockBack ? elapsedMs : wallMs;
+    }
+
+    void run() {
       pass(500);
       for (int i = 0; i < STEPS; i++) {
         int choice = random.nextInt(100);
         if (choice < 5) {
-          accident(setsClockBack);
+          accident();
         } else if (choice < 6) {
-          delayJob(!setsClockBack);
+          delayJob();
         } else if (choice < 9) {
           step(950); // Too short to count as downtime, so several timers are overdue at once.
         } else if (choice < 45) {
@@ -244,7 +331,7 @@ class ConservationSimulationTest {
       refusing = false;
       catalogDown = false;
       pass(3000);
-      for (long ms = 0; ms < 40_000 + setBackMs; ms += 200) {
+      for (long ms = 0; ms < 40_000; ms += 200) {
         step(200);
       }
       check();
@@ -279,14 +366,13 @@ class ConservationSimulationTest {
           .sum();
     }
 
-    private void accident(boolean setsClockBack) {
+    private void accident() {
       SimulatedShard replicated = shards.get(random.nextInt(2));
       switch (random.nextInt(10)) {
         case 0 -> step(15_000); // All nodes pause.
         case 1 -> wallMs += 3_600_000;
         case 2 -> {
-          long ms = setsClockBack ? random.nextInt(20_000) : 0;
-          latestWallMs = Math.max(latestWallMs, wallMs);
+          long ms = setsClockBack ? random.nextInt(100_000) : 0;
           wallMs -= ms;
           setBackMs += ms;
         }
@@ -298,12 +384,18 @@ class ConservationSimulationTest {
           IntStream.range(0, 60).forEach(i -> step(250));
           replicated.paused = false;
         }
-        default -> replicated.failOver(random);
+        default -> {
+          replicated.failOver(random);
+          definitions
+              .all(Queue.class)
+              .filter(queue -> queue.shard().equals(replicated.id))
+              .forEach(queue -> model(queue).moved = true);
+        }
       }
     }
 
     /** Declares delay queues and publishes, as frameworks do for each message. */
-    private void delayJob(boolean chained) {
+    private void delayJob() {
       int number = ++lastNumber;
       jobs.add(number);
       Consumer<Model> publish = queue -> publish(queue, number, 4);
@@ -311,7 +403,7 @@ class ConservationSimulationTest {
           "last",
           Rules.delay(3000, WORK),
           0,
-          chained ? last -> declare("first", Rules.delay(2000, "last"), 1, publish) : publish);
+          last -> declare("first", Rules.delay(2000, "last"), 1, publish));
     }
 
     private void useQueue(int index) {
@@ -331,7 +423,7 @@ class ConservationSimulationTest {
       }
       Model queue = model(existing);
       if (choice < 5) {
-        queue.deletedMs = Math.min(queue.deletedMs, wallMs + setBackMs);
+        queue.deletedMs = Math.min(queue.deletedMs, nowMs());
         if (queue.shard.id.isLocal()) {
           deleteDefinition(queue.id); // As when an exclusive queue's connection closes.
         } else {
@@ -377,7 +469,7 @@ class ConservationSimulationTest {
     void declare(String name, Rules rules, int shardIndex, Consumer<Model> then) {
       Queue existing = definitions.queue("/", name);
       Model queue = existing == null ? create(name, rules, shardIndex) : model(existing);
-      long sentMs = wallMs + setBackMs;
+      long sentMs = nowMs();
       queue.shard.submit(
           new Op.Count(queue.id, true),
           (status, none) -> {
@@ -406,7 +498,7 @@ class ConservationSimulationTest {
           new Op.Count(queue.id, false),
           (status, none) -> {
             if (status == Status.OK && confirm.join() == Status.OK) {
-              queue.storedMs.put(number, Math.max(latestWallMs, wallMs));
+              queue.storedMs.put(number, nowMs());
             }
           });
       return confirm;
@@ -444,8 +536,8 @@ class ConservationSimulationTest {
     private void step(int ms) {
       elapsedMs += ms;
       wallMs += ms;
-      if (shards.stream().allMatch(SimulatedShard::isLed)) {
-        allLedMs = elapsedMs;
+      if (shards.stream().allMatch(SimulatedShard::isServing)) {
+        allServedMs = elapsedMs;
       }
       if (!catalogDown) {
         deletions.forEach(this::deleteDefinition);
@@ -488,8 +580,12 @@ class ConservationSimulationTest {
     }
 
     @Override
-    public boolean areShardsLed() {
-      return elapsedMs - allLedMs < MemberTracker.OVERDUE_MS;
+    public ShardHealth shardHealth() {
+      // A stall is noticed as late as a node's silence would be.
+      return new ShardHealth(
+          elapsedMs - allServedMs < ShardHealth.SILENCE_MS - Forwarding.STALL_MS,
+          shards.stream().mapToLong(SimulatedShard::epoch).sum(),
+          true);
     }
 
     @Override

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
+import io.castellan.server.amqp.catalog.ShardHealth;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.ChangeRules;
 import io.castellan.server.amqp.definition.Definition;
@@ -635,8 +636,8 @@ class ShardSimulationTest {
     }
 
     @Override
-    public boolean areShardsLed() {
-      return true;
+    public ShardHealth shardHealth() {
+      return new ShardHealth(true, 0, false);
     }
 
     @Override

@@ -81,10 +81,12 @@ class ShardSnapshotTest {
     store.mark(new Block.Mark(1, 2, 3));
     store.named(7, new Block.QueueName("v", "q"));
     store.ended(8, new QueueEnd(4, "v", "r", "x", null, true));
+    store.time(6);
     byte[] part = encode(store.snapshot()).get(0);
+    assertEquals(6, decode(List.of(part), 5).timeMs());
     CRC32 crc = new CRC32();
     crc.update(part);
-    assertEquals(3441212159L, crc.getValue());
+    assertEquals(3290394151L, crc.getValue());
     part[1] = 100;
     assertThrows(IOException.class, () -> decode(List.of(part), 5));
   }

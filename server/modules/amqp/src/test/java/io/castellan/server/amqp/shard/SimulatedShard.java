@@ -35,6 +35,9 @@ final class SimulatedShard implements Link {
   /** Whether its node stands still. */
   boolean paused;
 
+  /** Whether its log commits nothing. */
+  boolean stalled;
+
   private final ShardHost host;
   private final Clock clock;
   private final Deque<Runnable> reads = new ArrayDeque<>();
@@ -86,8 +89,12 @@ final class SimulatedShard implements Link {
     failOver(random);
   }
 
-  boolean isLed() {
-    return attached && !paused;
+  boolean isServing() {
+    return shard.isServing();
+  }
+
+  int epoch() {
+    return log.state().leaderEpoch();
   }
 
   void onQueueChanged(long queue) {
@@ -112,7 +119,7 @@ final class SimulatedShard implements Link {
       onResponse(responses.remove());
     }
     transmit();
-    log.commit(commits);
+    log.commit(stalled ? 0 : commits);
     lane.execute(shard::tick);
     if (++steps % 50 == 0) {
       lane.execute(shard::snapshot);

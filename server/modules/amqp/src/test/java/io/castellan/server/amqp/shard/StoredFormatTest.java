@@ -3,6 +3,7 @@ package io.castellan.server.amqp.shard;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
@@ -71,6 +72,23 @@ class StoredFormatTest {
       values.write(out, definition);
     }
     assertEquals(182565373L, checksum(out));
+  }
+
+  @Test
+  void aBlockOfAReleaseWithoutTimesVoidsTheStoredTime() {
+    ShardStore store = new ShardStore(0, ShardSnapshotTest.account());
+    store.add(1, new Entry(1, 1, 1, 1, 9, true, false, 0));
+    Block.Writer writer = new Block.Writer(0);
+    writer.time(7);
+    var block = writer.seal();
+    assertTrue(
+        ByteBufUtil.hexDump(block.value())
+            .endsWith("01fffffffa0000000000000000000000080000000000000007"));
+    store.replay(block, 1);
+    assertEquals(7, store.timeMs());
+    writer.begin();
+    store.replay(writer.seal(), 2);
+    assertEquals(0, store.timeMs());
   }
 
   @Test
