@@ -145,20 +145,9 @@ class CompactionGuardTest {
           case "__amqp_definitions" -> "compact,delete";
           default -> "delete";
         };
-    // As the broker pins it.
-    long flushMessages = topic.equals("__amqp_definitions") ? 1 : Long.MAX_VALUE;
     for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try (ReplicaTrio trio =
-          new ReplicaTrio(
-              root,
-              topic,
-              Map.of(
-                  "cleanup.policy",
-                  policy,
-                  "segment.bytes",
-                  "600",
-                  "flush.messages",
-                  Long.toString(flushMessages)))) {
+          new ReplicaTrio(root, topic, Map.of("cleanup.policy", policy, "segment.bytes", "600"))) {
         assertDoesNotThrow(new History(trio, policy, new Random(seed))::run, "seed " + seed);
       }
     }
