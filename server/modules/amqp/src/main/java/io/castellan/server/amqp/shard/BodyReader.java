@@ -79,8 +79,7 @@ final class BodyReader {
     List<Read> ordered = reads.stream().sorted(Comparator.comparingLong(Read::location)).toList();
     Message[] messages = new Message[ordered.size()];
     // Invariant: a read completes with all of its messages or fails. No start has verified the
-    // blocks
-    // that a snapshot covers, so this may be the first to find their damage.
+    // blocks that a snapshot covers, so this may be the first to find their damage.
     return CompletableFuture.supplyAsync(
             () -> readBlocks(ordered, messages, committedOffset), log.reader())
         .thenAcceptAsync(

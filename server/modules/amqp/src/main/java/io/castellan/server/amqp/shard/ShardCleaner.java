@@ -266,8 +266,7 @@ final class ShardCleaner {
     rolledBytes += copied;
     host.onStored((int) copied);
     if (copiedOffset >= region.endOffset && region.liveBytes > 0) {
-      // Invariant: a region is never given up while the store has a message in it. A replay
-      // decides.
+      // Invariant: no region is given up while the store has a message in it. A replay decides.
       committer.fail("messages before offset " + copiedOffset + " are damaged", true);
     } else {
       copyNext();

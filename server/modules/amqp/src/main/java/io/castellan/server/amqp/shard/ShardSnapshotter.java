@@ -51,6 +51,8 @@ final class ShardSnapshotter {
 
   private @Nullable Saved saved;
   private boolean awaitsCommit;
+
+  /** Whether the file may be loaded. Only its uses touch this, in their order. */
   private boolean trusted = true;
 
   ShardSnapshotter(ShardId id, ReplicaSnapshots file, Executor reader, Executor lane) {
@@ -62,9 +64,8 @@ final class ShardSnapshotter {
 
   /** Calls back on the lane with the snapshot's store, or with an empty one if it is unusable. */
   void load(long startOffset, StateBudget.Account account, Consumer<ShardStore> then) {
-    boolean reads = trusted;
     CompletableFuture<@Nullable ShardStore> read =
-        lastUse.thenApplyAsync(unused -> reads ? read(startOffset, account) : null, reader);
+        lastUse.thenApplyAsync(unused -> trusted ? read(startOffset, account) : null, reader);
     Runnable onRead =
         () -> {
           ShardStore store = read.join(); // A lack of heap stops the lane, as it does in a replay.
@@ -146,6 +147,7 @@ final class ShardSnapshotter {
   private boolean write(Saved taken, ShardSnapshot snapshot) {
     try {
       file.write(taken.endOffset, snapshot);
+      trusted = true;
       return true;
     } catch (IOException e) {
       return onWriteFailure(e);
@@ -173,9 +175,9 @@ final class ShardSnapshotter {
     }
   }
 
-  /** Deletes a snapshot that disagrees with the log. In case that fails, none is loaded again. */
+  /** Deletes a snapshot that disagrees with the log. In case that fails, it is not loaded again. */
   void distrust() {
-    trusted = false;
+    lastUse = lastUse.whenComplete((unused, failure) -> trusted = false);
     if (saved != null) {
       delete();
     }

@@ -301,9 +301,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
 
   private void hold(long location, int size, boolean shared) {
     // Invariant: a region has live bytes exactly while a queue has a message in it. That alone
-    // keeps
-    // it from deletion, so every message is held once when it comes, and released once when it
-    // goes.
+    // keeps it from deletion, so every message is held once and released once.
     LogRegion region = region(location);
     if (shared) {
       region.share(location, 1);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.MessageIndex;
@@ -89,6 +90,21 @@ class ShardSnapshotTest {
     assertEquals(3290394151L, crc.getValue());
     part[1] = 100;
     assertThrows(IOException.class, () -> decode(List.of(part), 5));
+  }
+
+  @Test
+  void distrustEndsWithTheNextSnapshot() {
+    SimulatedSnapshots file = new SimulatedLog(Runnable::run).snapshots();
+    var snapshotter = new ShardSnapshotter(ShardId.NONE, file, Runnable::run, Runnable::run);
+    ShardStore store = new History(0).run(10);
+    snapshotter.save(store, 0, Runnable::run);
+    snapshotter.distrust();
+    snapshotter.load(0, account(), ShardStore::close);
+    assertEquals(0, file.loads);
+
+    snapshotter.save(store, 0, Runnable::run);
+    snapshotter.load(0, account(), ShardStore::close);
+    assertEquals(1, file.loads);
   }
 
   static StateBudget.Account account() {
