@@ -45,6 +45,10 @@ public final class Definitions {
 
   /** Returns the offset in the definitions' log up to which every change has been applied. */
   public long version() {
+    return version(revision);
+  }
+
+  public static long version(long revision) {
     return revision >> SEQUENCE_BITS;
   }
 
@@ -54,6 +58,10 @@ public final class Definitions {
 
   /** Returns the number of changes after the version, which the log does not have. */
   public int sequence() {
+    return sequence(revision);
+  }
+
+  public static int sequence(long revision) {
     return (int) (revision & MAX_SEQUENCE);
   }
 
@@ -138,7 +146,7 @@ public final class Definitions {
         && (lost.isEmpty() || lost.values().stream().noneMatch(range -> range.mayDefine(queueId)));
   }
 
-  boolean hasLostRecords() {
+  public boolean hasLostRecords() {
     return !lost.isEmpty();
   }
 

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Member;
+import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.Message;
@@ -218,9 +219,18 @@ final class ShardSession {
   }
 
   private void transmit(boolean attaches, long first, List<Op> ops) {
+    long revision = relay.definitions.revision();
     Request request =
         new Request(
-            shard, id, attempt, attaches, relay.definitions.version(), unnumbered, first, ops);
+            shard,
+            id,
+            attempt,
+            attaches,
+            Definitions.version(revision),
+            unnumbered,
+            first,
+            ops,
+            Definitions.sequence(revision));
     unnumbered = new ArrayList<>();
     requireNonNull(link).send(ShardApi.REQUEST, request);
   }

@@ -1,11 +1,13 @@
 package io.castellan.server.amqp.shard;
 
+import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.peer.Link;
 import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.queue.Event;
 import io.castellan.server.amqp.queue.Op;
+import io.castellan.server.amqp.wire.Tagged;
 import java.util.List;
 
 /**
@@ -39,6 +41,7 @@ public final class ShardApi {
    * @param attaches whether this is the first request of the attempt
    * @param version the definitions that the leader must have before it looks at the operations
    * @param unnumbered what only concerns the present leader. These come first
+   * @param sequence the unlogged changes after that version, which the leader must have too
    */
   public record Request(
       ShardId shard,
@@ -48,7 +51,12 @@ public final class ShardApi {
       long version,
       List<Op> unnumbered,
       long firstNumber,
-      List<Op> ops) {}
+      List<Op> ops,
+      @Tagged(1) int sequence) {
+    long revision() {
+      return Definitions.revision(version, sequence);
+    }
+  }
 
   /**
    * Events for a session.

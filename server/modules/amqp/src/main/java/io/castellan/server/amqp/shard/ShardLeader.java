@@ -294,7 +294,7 @@ final class ShardLeader implements QueueState.Owner {
     long nowMs = nowMs();
     // The sender may have routed to a queue that this node does not know yet. Without the wait, the
     // queue would be taken for deleted, and the publish confirmed without being stored.
-    if (host.definitions().version() < request.version()) {
+    if (host.definitions().revision() < request.revision()) {
       return false;
     } else if (session.nextOp < 0) {
       session.nextOp = 0;

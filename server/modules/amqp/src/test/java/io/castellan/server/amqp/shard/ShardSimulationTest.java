@@ -803,7 +803,8 @@ class ShardSimulationTest {
       RecordCodec<Request> codec = ShardApi.REQUEST.request();
       Request request =
           codec.fromBytes(
-              codec.toBytes(new Request(SHARD, id, attempt, attaches, 4, unnumbered, first, ops)));
+              codec.toBytes(
+                  new Request(SHARD, id, attempt, attaches, 4, unnumbered, first, ops, 0)));
       Wire link = wire;
       world.lane.execute(() -> world.shard.onRequest(link, request));
     }

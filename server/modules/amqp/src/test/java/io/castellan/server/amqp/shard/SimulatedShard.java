@@ -161,7 +161,8 @@ final class SimulatedShard implements Link {
             host.definitions().version(),
             unnumbered,
             lastOp - ops.size() + 1,
-            ops);
+            ops,
+            0);
     lane.execute(() -> shard.onRequest(this, request));
   }
 
