@@ -20,6 +20,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.logs.LogCluster;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -27,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +68,7 @@ public final class Catalog {
   private final CatalogWriter writer;
   private final Definitions definitions;
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
-  private final List<Runnable> lossListeners = new CopyOnWriteArrayList<>();
+  private final List<Consumer<Set<String>>> lossListeners = new CopyOnWriteArrayList<>();
   private @Nullable Link following;
   private @Nullable ScheduledTaskHandle retry;
   private volatile Definition.@Nullable Member joined;
@@ -107,8 +109,8 @@ public final class Catalog {
     listeners.add(listener);
   }
 
-  /** Calls a listener, on the lane, when exclusive queues may have gone without being deleted. */
-  public void onExclusivesLost(Runnable listener) {
+  /** Tells a listener, on the lane, the owners whose exclusive queues or bindings were lost. */
+  public void onExclusivesLost(Consumer<Set<String>> listener) {
     lossListeners.add(listener);
   }
 
@@ -274,12 +276,18 @@ public final class Catalog {
       return false;
     }
     List<Runnable> notices = new ArrayList<>();
+    Set<String> owners = new HashSet<>();
     for (Edit edit : edits) {
       Definition now = edit instanceof Added added ? added.definition() : null;
       Definition old = now != null ? definitions.put(now) : definitions.remove(edit.key());
       if (!Objects.equals(old, now)) {
         account.add(heapBytes(now) - heapBytes(old));
         notices.add(() -> listeners.forEach(listener -> listener.onChange(old, now)));
+        if (update.complete()) {
+          Optional.ofNullable(old)
+              .map(definitions::exclusiveQueueOf)
+              .ifPresent(queue -> owners.add(queue.owner()));
+        }
       }
     }
     // Invariant: the revision moves after the edits. Other threads read without a lock, and would
@@ -287,15 +295,14 @@ public final class Catalog {
     definitions.setRevision(update.revision());
     notices.forEach(Runnable::run);
     // Invariant: no client keeps its connection while its exclusive queue vanishes. A new writer
-    // has given the period up if it says so, or if it is of a release that leaves the mark as it
-    // is.
+    // has given the period up if it says so, or if its release leaves the mark as it is.
     if (period != CatalogMark.NONE
-        && update.complete()
+        && !owners.isEmpty()
         && (period == CatalogMark.LOST_PERIOD.in(definitions)
             || period == CatalogMark.PERIOD.in(definitions))) {
       log.warn(
-          "The other AMQP nodes have restarted without this node's exclusive queues. Closing all connections, so that the clients declare them again");
-      lossListeners.forEach(Runnable::run);
+          "The other AMQP nodes have restarted without some exclusive queues or their bindings. Closing the connections that own them, so that the clients declare them again");
+      lossListeners.forEach(listener -> listener.accept(owners));
     }
     period = update.period();
     return true;

@@ -55,29 +55,39 @@ final class CatalogLoader {
 
   private final List<LostRecords> destroyed = new ArrayList<>();
 
+  private @Nullable Definition last;
+
   private CatalogLoader() {}
 
   /** Blocks, so call it on the log's reader. */
   static Loaded load(RecordLog records, RecordLog.State state) throws IOException {
+    return load(records, state.startOffset(), state.endOffset());
+  }
+
+  private static Loaded load(RecordLog records, long start, long end) throws IOException {
     CatalogLoader loader = new CatalogLoader();
-    long end = state.endOffset();
     long count = 0;
-    for (long offset = state.startOffset(); offset < end; ) {
+    for (long offset = start; offset < end; ) {
       List<RecordLog.Entry> entries = records.read(offset, end, READ_BYTES);
       entries.forEach(loader::replay);
       count += entries.size();
       offset = entries.isEmpty() ? end : entries.get(entries.size() - 1).offset() + 1;
     }
     loader.definitions.setVersion(end);
-    long start = state.startOffset();
-    if (start == 0 && count < end) {
+    long snapshot = CatalogMark.SNAPSHOT.in(loader.definitions);
+    if (start < snapshot) {
+      // Invariant: nothing before a snapshot counts. Old segments may have been restored without
+      // those that had their tombstones.
+      return load(records, snapshot, end);
+    } else if (start == 0 && count < end) {
       // An older release has compacted the log, and has given its tombstones a time to expire.
       loader.live.requestSnapshot();
-    } else if (start > CatalogMark.SNAPSHOT.in(loader.definitions)) {
+    } else if (start > snapshot) {
       // Invariant: a part of a snapshot never passes for all definitions. A forced recovery can
       // elect a replica that was still fetching one.
       loader.destroyed.add(new LostRecords(start - 1, start - 1));
     }
+    loader.verifyChecksum(end - 1);
     loader.forgetRecoveredQueues();
     loader.noteLosses();
     return new Loaded(loader.definitions, loader.live, loader.edits);
@@ -85,6 +95,7 @@ final class CatalogLoader {
 
   private void replay(RecordLog.Entry entry) {
     Definition definition = decode(VALUES, entry.value());
+    last = definition;
     Definition.Key key = definition != null ? definition.key() : decode(KEYS, entry.key());
     if (key == null) {
       Matcher lost = LOST.matcher(entry.key() == null ? "" : new String(entry.key(), ISO_8859_1));
@@ -109,6 +120,17 @@ final class CatalogLoader {
       definitions.put(definition);
     } else if (value != null) {
       unreadable.put(key, entry.offset());
+    }
+  }
+
+  /** Invariant: a missing segment never passes for a gap that compaction has left. */
+  private void verifyChecksum(long lastOffset) {
+    Definition stored = definitions.remove(CatalogMark.CHECKSUM.key());
+    // An older release appends without one, and compaction then changes what an earlier one covers.
+    if (stored != null
+        && stored.equals(last)
+        && !stored.equals(CatalogMark.CHECKSUM.of(live.checksum()))) {
+      destroyed.add(new LostRecords(lastOffset, lastOffset));
     }
   }
 
@@ -137,7 +159,8 @@ final class CatalogLoader {
     int before = edits.size();
     unreadable.forEach(this::onUnreadable);
     destroyed.forEach(this::onDestroyed);
-    if (edits.size() > before) {
+    if (edits.size() > before
+        || unreadable.keySet().stream().anyMatch(key -> key.kind().equals("queue"))) {
       // Invariant: a lost record deletes no messages. A snapshot's copy is not at the offset that
       // its queue's id tells, so any absent stream may be lost. Shards wait for a QueueDeletion.
       for (TopicLink link : definitions.all(TopicLink.class).toList()) {
@@ -163,7 +186,11 @@ final class CatalogLoader {
       definitions.put(
           new TopicPermission(names.get(0), names.get(1), names.get(2), "(?!)", "(?!)"));
     } else if (key.kind().equals("queue") || key.kind().equals("parameter")) {
-      apply(new Change.Put(new LostRecords(offset, offset).toParameter()));
+      // Each snapshot moves the record, so a note for each of its offsets would add up for ever.
+      if (!definitions.hasLostRecords()
+          || CatalogMark.SNAPSHOT.in(definitions) == CatalogMark.NONE) {
+        apply(new Change.Put(new LostRecords(offset, offset).toParameter()));
+      }
     }
   }
 

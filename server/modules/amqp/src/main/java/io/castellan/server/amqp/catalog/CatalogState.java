@@ -4,6 +4,7 @@ import static io.castellan.server.amqp.catalog.CatalogLoader.KEYS;
 import static io.castellan.server.amqp.catalog.CatalogLoader.VALUES;
 import static io.castellan.server.amqp.catalog.CatalogMark.NONE;
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.server.amqp.catalog.CatalogWriter.Update;
 import io.castellan.server.amqp.definition.Change;
@@ -24,8 +25,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -49,6 +51,7 @@ final class CatalogState {
   }
 
   private static final int MAX_PADDING = 50_000;
+  private static final long EMPTY_PERIOD_MS = 60_000;
 
   /**
    * The tombstone of an unused key. In an update, it stands for any record that changes nothing.
@@ -61,8 +64,8 @@ final class CatalogState {
   private final Consumer<Batch> output;
   private final long firstOffset;
 
-  /** The definitions that the log lacks. A queue comes before its bindings. */
-  private final Set<Definition.Key> unlogged = new LinkedHashSet<>();
+  /** The sizes of the records that the log lacks. A queue comes before its bindings. */
+  private final Map<Definition.Key, Integer> unlogged = new LinkedHashMap<>();
 
   private final List<RecordLog.Entry> records = new ArrayList<>();
   private final List<Edit> edits = new ArrayList<>();
@@ -71,6 +74,9 @@ final class CatalogState {
   private long sealedRevision;
   private long period = NONE;
   private long periodEnd;
+  private long unloggedBytes;
+  private long periodUsedMs;
+  private boolean checksummed;
 
   /** The keys that the snapshot has yet to copy, or null if none is being taken. */
   private @Nullable Deque<Definition.Key> uncopied;
@@ -85,6 +91,7 @@ final class CatalogState {
     this.output = output;
     firstOffset = latest.version() - loaded.edits().size();
     endOffset = firstOffset;
+    checksummed = CatalogMark.SNAPSHOT.in(latest) != NONE;
     log(loaded.edits());
     // Invariant: no response reveals a record that an earlier leader left uncommitted. Committing
     // this one commits those too, and every response waits behind it.
@@ -121,9 +128,9 @@ final class CatalogState {
     } else if (addsUnlogged || made.stream().allMatch(this::removesUnlogged)) {
       for (Edit edit : made) {
         if (addsUnlogged) {
-          unlogged.add(edit.key());
+          addUnlogged(edit.key());
         } else {
-          unlogged.remove(edit.key());
+          removeUnlogged(edit.key());
         }
       }
       edits.addAll(made);
@@ -131,9 +138,24 @@ final class CatalogState {
     } else {
       log(made);
     }
+    // Invariant: the end of a period fits in a full disk's reserve, since deletions wait behind it.
+    while (unloggedBytes > policy.slackBytes()) {
+      copy(unlogged.keySet().iterator().next());
+    }
     // Invariant: a change is in one batch, so a crash keeps all of its edits or none.
     sealIfFull();
     return true;
+  }
+
+  private void addUnlogged(Definition.Key key) {
+    byte[] value = VALUES.toBytes(requireNonNull(latest.get(key)));
+    int size = LiveRecords.size(new RecordLog.Entry(0, KEYS.toBytes(key), value));
+    unlogged.put(key, size);
+    unloggedBytes += size;
+  }
+
+  private void removeUnlogged(Definition.Key key) {
+    unloggedBytes -= requireNonNullElse(unlogged.remove(key), 0);
   }
 
   private boolean mayBeUnlogged(Definition definition) {
@@ -145,7 +167,7 @@ final class CatalogState {
   }
 
   private boolean removesUnlogged(Edit edit) {
-    return edit instanceof Removed && unlogged.contains(edit.key());
+    return edit instanceof Removed && unlogged.containsKey(edit.key());
   }
 
   /** Logs all that only the nodes' memory has, if an unlogged period is open. */
@@ -153,7 +175,7 @@ final class CatalogState {
     if (CatalogMark.PERIOD.in(latest) == NONE) {
       return;
     }
-    for (Definition.Key key : List.copyOf(unlogged)) {
+    for (Definition.Key key : List.copyOf(unlogged.keySet())) {
       copy(key);
       sealIfFull();
     }
@@ -161,6 +183,15 @@ final class CatalogState {
     log(new Change.Delete(CatalogMark.PERIOD.key()));
     period = NONE;
     periodEnd = endOffset;
+  }
+
+  /** Ends a period that has long been empty, so that no later writer waits to recall it. */
+  void expirePeriod(long nowMs) {
+    if (period == NONE || !unlogged.isEmpty()) {
+      periodUsedMs = nowMs;
+    } else if (nowMs - periodUsedMs >= EMPTY_PERIOD_MS) {
+      endPeriod();
+    }
   }
 
   /** Returns the offset after the records that ended the last period. */
@@ -192,7 +223,7 @@ final class CatalogState {
       }
       if (valid && latest.get(definition.key()) == null) {
         latest.put(definition);
-        unlogged.add(definition.key());
+        addUnlogged(definition.key());
       }
     }
     endPeriod();
@@ -235,7 +266,7 @@ final class CatalogState {
   /** Logs a key's present value, which the nodes have already. */
   private void copy(Definition.Key key) {
     // Invariant: what a newer release has stored is copied byte for byte.
-    byte[] verbatim = unlogged.contains(key) ? null : live.verbatim(key);
+    byte[] verbatim = unlogged.containsKey(key) ? null : live.verbatim(key);
     write(
         key,
         verbatim != null ? verbatim : VALUES.toBytes(requireNonNull(latest.get(key))),
@@ -250,7 +281,7 @@ final class CatalogState {
   private void log(List<Edit> made) {
     for (Edit edit : made) {
       Definition now = edit instanceof Added added ? added.definition() : null;
-      if (now instanceof Binding binding && unlogged.contains(binding.destinationKey())) {
+      if (now instanceof Binding binding && unlogged.containsKey(binding.destinationKey())) {
         // Invariant: the log has both ends of each of its bindings.
         copy(binding.destinationKey());
       }
@@ -264,7 +295,7 @@ final class CatalogState {
     records.add(entry);
     bytes += LiveRecords.size(entry);
     live.add(key, entry, opaque);
-    unlogged.remove(key);
+    removeUnlogged(key);
     latest.setVersion(endOffset);
   }
 
@@ -276,6 +307,13 @@ final class CatalogState {
 
   /** Outputs the edits since the last batch, if there are any. */
   void seal() {
+    // A log that has always been short needs none: it fits in one segment.
+    checksummed |= live.logBytes() > policy.slackBytes();
+    if (checksummed && !records.isEmpty()) {
+      Definition checksum = CatalogMark.CHECKSUM.of(live.checksum());
+      write(checksum.key(), VALUES.toBytes(checksum), false);
+      edits.add(NO_OP);
+    }
     if (!edits.isEmpty()) {
       Update update =
           new Update(

@@ -11,11 +11,15 @@ import org.jspecify.annotations.Nullable;
 /** Which keys have a value in the definitions' log, and how much of that log is history. */
 final class LiveRecords {
   private static final int RECORD_OVERHEAD = 40;
+  private static final Definition.Key CHECKSUM = CatalogMark.CHECKSUM.key();
 
-  private final Map<Definition.Key, Integer> sizes = new HashMap<>();
+  private record Stored(long offset, int size) {}
+
+  private final Map<Definition.Key, Stored> stored = new HashMap<>();
   private final Map<Definition.Key, byte[]> verbatim = new HashMap<>();
   private long liveBytes;
   private long logBytes;
+  private long checksum;
   private boolean snapshotRequested;
 
   static int size(RecordLog.Entry entry) {
@@ -34,9 +38,17 @@ final class LiveRecords {
   void add(Definition.Key key, RecordLog.Entry entry, boolean opaque) {
     int size = size(entry);
     byte[] value = entry.value();
-    Integer replaced = value == null ? sizes.remove(key) : sizes.put(key, size);
     logBytes += size;
-    liveBytes += (value == null ? 0 : size) - (replaced == null ? 0 : replaced);
+    Stored replaced = stored.remove(key);
+    if (replaced != null) {
+      liveBytes -= replaced.size;
+      checksum -= replaced.offset;
+    }
+    if (value != null && !key.equals(CHECKSUM)) {
+      stored.put(key, new Stored(entry.offset(), size));
+      liveBytes += size;
+      checksum += entry.offset();
+    }
     if (opaque && value != null) {
       verbatim.put(key, value);
     } else {
@@ -45,7 +57,7 @@ final class LiveRecords {
   }
 
   boolean contains(Definition.Key key) {
-    return sizes.containsKey(key);
+    return stored.containsKey(key);
   }
 
   /** Returns the value of an opaque record, or null. */
@@ -65,6 +77,11 @@ final class LiveRecords {
     return liveBytes;
   }
 
+  /** Returns the sum of the live records' offsets, which compaction does not change. */
+  long checksum() {
+    return checksum;
+  }
+
   long logBytes() {
     return logBytes;
   }
@@ -73,6 +90,6 @@ final class LiveRecords {
   Deque<Definition.Key> beginSnapshot() {
     snapshotRequested = false;
     logBytes = 0;
-    return new ArrayDeque<>(sizes.keySet());
+    return new ArrayDeque<>(stored.keySet());
   }
 }

@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 /**
  * When the definitions get a snapshot, and in what steps.
  *
- * @param slackBytes the history that is too small to be worth one
+ * @param slackBytes the history that is too small to be worth one, and the most that stays unlogged
  * @param batchBytes how much is appended at a time
  */
 public record SnapshotPolicy(int slackBytes, int batchBytes, LongSupplier diskFree) {

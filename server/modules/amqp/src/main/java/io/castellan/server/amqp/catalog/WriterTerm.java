@@ -201,6 +201,7 @@ final class WriterTerm {
       onAttached();
     }
     pushCommitted();
+    state.expirePeriod(lane.clock().monotonicMs());
     if (attached) {
       state.advanceSnapshot(committedOffset);
     }

@@ -60,7 +60,10 @@ public final class Connections {
   public Connections(AmqpBroker broker) {
     this.broker = broker;
     broker.onAlarm(() -> forEach(AmqpConnection::onAlarm));
-    broker.catalog().onExclusivesLost(() -> close(info -> true, "exclusive queues were lost"));
+    broker
+        .catalog()
+        .onExclusivesLost(
+            owners -> close(info -> owners.contains(info.id()), "exclusive queues were lost"));
     broker
         .catalog()
         .listen(

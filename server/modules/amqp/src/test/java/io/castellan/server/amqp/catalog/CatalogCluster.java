@@ -204,7 +204,7 @@ final class CatalogCluster implements AutoCloseable {
               lane,
               budget,
               new SnapshotPolicy(SLACK_BYTES, 600, () -> diskFree));
-      catalog.onExclusivesLost(() -> lostExclusives = true);
+      catalog.onExclusivesLost(owners -> lostExclusives |= owners.contains(self.name()));
       peers.start();
       join();
     }

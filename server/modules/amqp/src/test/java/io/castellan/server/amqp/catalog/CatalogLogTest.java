@@ -19,17 +19,21 @@ import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.definition.Definition.Parameter;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
+import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.amqp.definition.LostRecords;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.logs.RecordLog;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -71,7 +75,16 @@ class CatalogLogTest {
   private Change exclusive(String name, int id) {
     ShardId shard = ShardId.local(id, node(id).self.incarnation(), 0);
     return new Change.Create(
-        new Queue("v", name, 0, QueueType.CLASSIC, false, false, "c", FieldTable.EMPTY, shard));
+        new Queue(
+            "v",
+            name,
+            0,
+            QueueType.CLASSIC,
+            false,
+            false,
+            node(id).self.name(),
+            FieldTable.EMPTY,
+            shard));
   }
 
   private void declareAndBind() {
@@ -121,9 +134,15 @@ class CatalogLogTest {
     assertFalse(node(2).lostExclusives);
   }
 
-  @Test
-  void nodeIsToldIfAllOthersHaveRestartedWhileItWasSilent() {
-    declareAndBind();
+  @ParameterizedTest
+  @ValueSource(strings = {"queue", "binding", "nothing"})
+  void ownerIsToldOfItsLossIfAllOthersHaveRestartedWhileItWasSilent(String lost) {
+    confirm(exclusive("q", 2));
+    failOver(0);
+    confirm(
+        lost.equals("binding")
+            ? new Change.Create(BINDING)
+            : exclusive("unlogged", lost.equals("queue") ? 2 : 1));
     node(2).paused = true;
     cluster.restart(0, FormatLevel.CURRENT);
     cluster.restart(1, FormatLevel.CURRENT);
@@ -131,7 +150,7 @@ class CatalogLogTest {
     assertTrue(node(0).joined);
     node(2).paused = false;
     cluster.pass(1);
-    assertTrue(node(2).lostExclusives);
+    assertEquals(!lost.equals("nothing"), node(2).lostExclusives);
   }
 
   @Test
@@ -199,6 +218,76 @@ class CatalogLogTest {
   }
 
   @Test
+  void startDoesNotWaitForAPeriodThatHasLongBeenEmpty() {
+    declareAndBind();
+    confirm(new Change.Delete(Queue.key("v", "q")));
+    cluster.pass(61);
+    node(2).paused = true;
+    cluster.restart(0, FormatLevel.CURRENT);
+    cluster.restart(1, FormatLevel.CURRENT);
+    cluster.pass(2);
+    assertTrue(node(0).joined);
+  }
+
+  @Test
+  void endOfAPeriodWritesLittleHoweverManyQueuesThereAre() {
+    cluster.diskFree = 0;
+    declareAndBind();
+    for (int i = 0; i < 100; i++) {
+      confirm(exclusive("q" + i, 2));
+    }
+    long before = cluster.logBytes();
+    failOver(1);
+    assertTrue(cluster.logBytes() - before < 2 * CatalogCluster.SLACK_BYTES);
+    assertEquals(101, node(1).definitions.queueCount("v"));
+    assertEquals(BINDING, node(1).definitions.get(BINDING.key()));
+  }
+
+  @Test
+  void restoredSegmentsBeforeTheSnapshotAreIgnored() {
+    Map<Long, RecordLog.Entry> backup = Map.copyOf(cluster.log);
+    confirm(new Change.Delete(Vhost.named("v").key()));
+    churn();
+    cluster.log.putAll(backup);
+    cluster.startOffset = 0;
+    failOver(1);
+    assertNull(node(2).definitions.vhost("v"));
+    assertFalse(node(2).definitions.areLoginsLocked());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void missingChangeLocksLoginsUntilTheOperatorHasLooked(boolean deletion) {
+    cluster.diskFree = 0;
+    User user = new User("u", "old", "", List.of());
+    confirm(new Change.Put(user));
+    confirm(
+        deletion
+            ? new Change.Delete(user.key())
+            : new Change.Put(new User("u", "new", "", List.of())));
+    churn();
+    cluster.log.remove(logged(user.key()).orElseThrow().offset());
+    failOver(1);
+    assertTrue(node(2).definitions.areLoginsLocked());
+    confirm(new Change.Delete(LostRecords.LOCK.key()));
+    failOver(2);
+    assertFalse(node(2).definitions.areLoginsLocked());
+  }
+
+  @Test
+  void olderWriterNeedNotKeepTheChecksum() {
+    churn();
+    cluster.elect(1);
+    Vhost vhost = Vhost.named("later");
+    long offset = cluster.endOffset++;
+    cluster.log.put(
+        offset, new RecordLog.Entry(offset, KEYS.toBytes(vhost.key()), VALUES.toBytes(vhost)));
+    cluster.pass(2);
+    assertEquals(vhost, node(2).definitions.vhost("later"));
+    assertFalse(node(2).definitions.areLoginsLocked());
+  }
+
+  @Test
   void snapshotWaitsForRoom() {
     cluster.diskFree = 1000;
     churn();
@@ -229,7 +318,7 @@ class CatalogLogTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"unreadable", "destroyed", "incomplete"})
+  @ValueSource(strings = {"unreadable", "destroyed", "incomplete", "missing"})
   void streamThatASnapshotLacksIsNotDeleted(String damage) {
     Queue stream =
         new Queue("v", "s", 0, QueueType.STREAM, true, false, "", FieldTable.EMPTY, ShardId.NONE);
@@ -242,10 +331,13 @@ class CatalogLogTest {
     byte[] key =
         damage.equals("destroyed") ? ("lost " + copy.offset()).getBytes(UTF_8) : copy.key();
     cluster.log.put(copy.offset(), new RecordLog.Entry(copy.offset(), key, new byte[1]));
-    if (damage.equals("incomplete")) {
+    if (damage.equals("missing")) {
+      cluster.log.remove(copy.offset());
+    } else if (damage.equals("incomplete")) {
       cluster.log.remove(copy.offset());
       cluster.log.remove(logged(CatalogMark.SNAPSHOT.key()).orElseThrow().offset());
     }
+    Set<Integer> sizes = new HashSet<>();
     for (int leader : List.of(1, 2)) {
       failOver(leader);
       Definitions definitions = node(2).definitions;
@@ -253,6 +345,8 @@ class CatalogLogTest {
       assertFalse(definitions.isDeleted(id));
       assertEquals(!damage.equals("unreadable"), definitions.areLoginsLocked());
       churn();
+      sizes.add(definitions.all().size());
     }
+    assertEquals(1, sizes.size(), "the notes of loss add up");
   }
 }

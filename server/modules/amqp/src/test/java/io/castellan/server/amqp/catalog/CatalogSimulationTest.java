@@ -187,7 +187,7 @@ class CatalogSimulationTest {
                 QueueType.CLASSIC,
                 !own,
                 false,
-                own ? "c" : "",
+                own ? node.self.name() : "",
                 FieldTable.EMPTY,
                 shard));
       } else {

@@ -51,6 +51,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -214,7 +215,8 @@ class CatalogTest {
   }
 
   @Test
-  void writerOfAnOlderReleaseThatLacksExclusiveQueuesClosesTheConnections() throws Exception {
+  void writerOfAnOlderReleaseThatLacksExclusiveQueuesClosesTheirOwners() throws Exception {
+    Connection bystander = cluster.connect(0);
     Connection connection = cluster.connect(0);
     connection.createChannel().queueDeclare("own", false, true, false, null);
     List<Edit> logged =
@@ -226,6 +228,45 @@ class CatalogTest {
     link.call(CatalogWriter.UPDATE, new CatalogWriter.Update(on(0).version() + 1, true, logged))
         .get();
     Await.strictly("the closed connection", () -> !connection.isOpen());
+    bystander.createChannel().exchangeDeclarePassive("amq.topic");
+  }
+
+  @Test
+  void publishWaitsUntilTheQueuesNodeHasItsUnloggedDeclaration() throws Exception {
+    cluster.start(1, Map.of());
+    Await.strictly("a second replica", () -> log.placement().isr().size() == 2);
+    Channel owner = cluster.connect(0).createChannel();
+    Channel publisher = cluster.connect(1).createChannel();
+    publisher.confirmSelect();
+    owner.queueDeclare("own", false, true, false, null);
+    Queue own = requireNonNull(on(0).queue("/", "own"));
+    Queue late =
+        new Queue(
+            "/",
+            "late",
+            own.id() + 1,
+            own.type(),
+            false,
+            false,
+            own.owner(),
+            own.arguments(),
+            own.shard());
+    var update =
+        new CatalogWriter.Update(
+            on(0).version(),
+            false,
+            List.of(new Added(late)),
+            on(0).sequence() + 1,
+            on(0).revision(),
+            CatalogMark.PERIOD.in(on(0)));
+    var peers = cluster.server(0).broker().peers();
+
+    assertTrue(peers.link(1).call(CatalogWriter.UPDATE, update).get());
+    publisher.basicPublish("", "late", null, new byte[1]);
+    assertThrows(TimeoutException.class, () -> publisher.waitForConfirms(500));
+    assertTrue(peers.link(0).call(CatalogWriter.UPDATE, update).get());
+    publisher.waitForConfirmsOrDie();
+    assertEquals(1, owner.messageCount("late"));
   }
 
   @Test
