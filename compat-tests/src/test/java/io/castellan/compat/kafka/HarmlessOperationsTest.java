@@ -3,7 +3,6 @@ package io.castellan.compat.kafka;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.abort;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.compat.amqp.AmqpNode;
@@ -64,9 +63,6 @@ class HarmlessOperationsTest {
   @ParameterizedTest
   @EnumSource
   void kraftMode(HarmlessOperation operation) throws Exception {
-    assumeFalse(
-        operation == HarmlessOperation.LAST_FROM_EARLIER_RUN,
-        "Castellan refuses: nothing shows that the later run wrote no record");
     compare(operation, OnKraft::new, OLDER_METADATA);
   }
 

@@ -61,6 +61,7 @@ class AccidentTableTest {
           "kafka-zk-1/harmless/first-from-earlier-run",
           "kraft-1/harmless/last-from-earlier-run",
           "kraft-isolated-1/harmless/copied-in-two-passes",
+          "kraft-isolated-1/harmless/last-from-earlier-run",
           "kraft-isolated-1/harmless/snapshots-in-order",
           "amqp-1/harmless/crash-loop");
 
@@ -96,7 +97,7 @@ class AccidentTableTest {
         }
       }
       for (HarmlessOperation row : HarmlessOperation.values()) {
-        if (isHarmless(column, row)) {
+        if (column.name().matches("(KAFKA_ZK|KRAFT|AMQP)_[13]|KRAFT_ISOLATED_1")) {
           add(cells, column, "harmless/" + row, false, trial -> trial.run(row));
         }
       }
@@ -113,16 +114,6 @@ class AccidentTableTest {
         });
     assertFalse(tests.isEmpty(), () -> "No cell matches. There are " + cells.keySet());
     return tests.stream();
-  }
-
-  /**
-   * A KRaft controller keeps no digest of a broker's logs, so only a second directory can vouch for
-   * an older one.
-   */
-  private static boolean isHarmless(Deployment column, HarmlessOperation row) {
-    return column.name().matches("(KAFKA_ZK|KRAFT|AMQP)_[13]")
-        || (column == Deployment.KRAFT_ISOLATED_1
-            && row != HarmlessOperation.LAST_FROM_EARLIER_RUN);
   }
 
   private void add(

@@ -25,6 +25,10 @@ public interface RunStore {
   /** Returns the number for a start or a stop of the registered broker. */
   long numberAfter(long highest);
 
-  /** Returns a future for whether the metadata now has the run's number. */
-  CompletableFuture<Boolean> record(BrokerRun run);
+  /**
+   * Returns a future for whether the metadata now has the run's number.
+   *
+   * @param wasIdle whether the run has ended with the same logs as the one before
+   */
+  CompletableFuture<Boolean> record(BrokerRun run, boolean wasIdle);
 }

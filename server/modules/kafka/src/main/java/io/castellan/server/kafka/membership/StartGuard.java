@@ -261,7 +261,10 @@ public final class StartGuard {
     if (number != stored.number()) {
       expect(number);
     }
-    if (!runs.record(run).get(isStop ? STOP_TIMEOUT_MS : Long.MAX_VALUE, TimeUnit.MILLISECONDS)) {
+    boolean wasIdle =
+        found.values().stream().allMatch(own -> own.hasLogs(run.entry(own.id()).digest()));
+    if (!runs.record(run, wasIdle)
+        .get(isStop ? STOP_TIMEOUT_MS : Long.MAX_VALUE, TimeUnit.MILLISECONDS)) {
       return -1;
     }
     for (LogDirectory directory : writable) {

@@ -105,6 +105,31 @@ final class BrokerStore implements MetadataStore {
     return LegacyZkOffsetStorage.NONE;
   }
 
+  /** Tries to set a key of a broker's config, or to delete it if the value is empty. */
+  CompletableFuture<?> setConfig(int broker, String key, String value, long timeoutMs) {
+    var change =
+        new IncrementalAlterConfigs.Request.AlterableConfig(
+            key, value.isEmpty() ? DELETE : SET, value);
+    CompletableFuture<Object> ended = new CompletableFuture<>();
+    channels
+        .admin()
+        .send(
+            IncrementalAlterConfigs.Response.class,
+            (version, versions) -> alter(BROKER, Integer.toString(broker), List.of(change)),
+            response -> errorOf(response.responses(), result -> result.errorCode()),
+            timeoutMs,
+            ended::complete,
+            ended::complete);
+    return ended;
+  }
+
+  private static IncrementalAlterConfigs.Request alter(
+      byte type, String name, List<IncrementalAlterConfigs.Request.AlterableConfig> changes) {
+    return new IncrementalAlterConfigs.Request(
+        List.of(new IncrementalAlterConfigs.Request.AlterConfigsResource(type, name, changes)),
+        false);
+  }
+
   private <R extends Record> void send(
       ControllerChannel channel,
       Record request,
@@ -257,13 +282,7 @@ final class BrokerStore implements MetadataStore {
       String name = entity.name();
       send(
           isTopic ? channels.forTopic(name) : channels.admin(),
-          new IncrementalAlterConfigs.Request(
-              List.of(
-                  new IncrementalAlterConfigs.Request.AlterConfigsResource(
-                      isTopic ? TOPIC : BROKER,
-                      name,
-                      operations(entity, expected.config(), config))),
-              false),
+          alter(isTopic ? TOPIC : BROKER, name, operations(entity, expected.config(), config)),
           IncrementalAlterConfigs.Response.class,
           response -> errorOf(response.responses(), result -> result.errorCode()),
           done);

@@ -143,7 +143,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
 
   @Override
   public void checkDirectories() throws Exception {
-    RunStore runs = new KraftRunStore(settings, node::image, session()::epoch);
+    RunStore runs = new KraftRunStore(settings, node::image, session()::epoch, store);
     guard = new StartGuard(requireNonNull(directories), runs, store, settings.nodeId());
     guard.check(config.settings());
     node.previousRun().check(directories, node.image(), runs.homes().keySet());
@@ -157,6 +157,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
 
   @Override
   public void recordStop() throws Exception {
+    closed = true; // What would apply a new image has stopped.
     requireNonNull(guard).recordStop(node.image().cluster());
   }
 

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.AbortTransactionRecord;
 import io.castellan.kafka.protocol.metadata.BeginTransactionRecord;
+import io.castellan.kafka.protocol.metadata.ConfigRecord;
 import io.castellan.kafka.protocol.metadata.EndTransactionRecord;
 import io.castellan.kafka.protocol.metadata.MetadataRecord;
 import io.castellan.kafka.protocol.metadata.MetadataRecordType;
@@ -24,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * (KIP-868) take effect together at its end. Not thread-safe.
  */
 public final class MetadataReplay {
+
+  /** The key in a stopped broker's config for its last run, if that changed no log. */
+  public static final String IDLE_RUN = "castellan.idle.run";
+
   private static final int MAX_DELETED_TOPICS = 4096;
 
   private final Set<Uuid> deletedTopics = Collections.synchronizedSet(new LinkedHashSet<>());
@@ -120,6 +125,7 @@ public final class MetadataReplay {
           BROKER_REGISTRATION_CHANGE,
           PRODUCER_IDS ->
           true;
+      case CONFIG -> ((ConfigRecord) record).name().equals(IDLE_RUN);
       default ->
           record instanceof PartitionChangeRecord change
               && change.replicas() == null

@@ -11,6 +11,7 @@ import java.util.TreeMap;
  */
 public record BrokerRun(long number, Map<String, Entry> directories) {
   public static final BrokerRun NONE = new BrokerRun(-1, Map.of());
+  private static final String VERSION = "version=1\n";
 
   /**
    * One directory of a run.
@@ -41,6 +42,25 @@ public record BrokerRun(long number, Map<String, Entry> directories) {
       }
     }
     return new BrokerRun(Long.parseLong(fields.getOrDefault("number", "-1")), directories);
+  }
+
+  /** Reads a {@link #text}, and returns {@link #NONE} for anything else. */
+  public static BrokerRun parse(String text) {
+    Map<String, String> fields = new TreeMap<>();
+    text.lines()
+        .map(line -> line.split("=", 2))
+        .forEach(pair -> fields.put(pair[0], pair[pair.length - 1]));
+    try {
+      return text.startsWith(VERSION) ? of(fields) : NONE;
+    } catch (NumberFormatException e) {
+      return NONE;
+    }
+  }
+
+  public String text() {
+    StringBuilder text = new StringBuilder(VERSION);
+    fields().forEach((key, value) -> text.append(key + "=" + value + "\n"));
+    return text.toString();
   }
 
   public Map<String, String> fields() {

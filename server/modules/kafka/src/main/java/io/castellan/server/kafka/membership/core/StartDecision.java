@@ -64,7 +64,12 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
     /** Returns {@link #written} for the clean stop of the run that started on this directory. */
     public long writtenAtStop(long started, String digest, boolean hasStraggler) {
       long safe = hasStraggler ? started + 1 : started;
-      return !digest.isEmpty() && digest.equals(own().digest()) ? Math.min(written, safe) : safe;
+      return hasLogs(digest) ? Math.min(written, safe) : safe;
+    }
+
+    /** Returns whether its last clean stop left the logs that have this digest. */
+    public boolean hasLogs(String digest) {
+      return !digest.isEmpty() && digest.equals(own().digest());
     }
   }
 

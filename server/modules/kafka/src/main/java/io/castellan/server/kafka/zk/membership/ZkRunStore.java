@@ -14,16 +14,12 @@ import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.lane.Lane;
 import io.castellan.zk.protocol.KeeperError;
-import java.io.IOException;
-import java.io.StringReader;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +30,6 @@ import org.slf4j.LoggerFactory;
 record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements RunStore {
   private static final Logger log = LoggerFactory.getLogger(ZkRunStore.class);
   private static final String NAME = "castellan_starts_";
-  private static final String VERSION = "version=1\n";
 
   @Override
   public String idOf(LogDirectory directory) {
@@ -91,11 +86,9 @@ record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements R
   }
 
   @Override
-  public CompletableFuture<Boolean> record(BrokerRun run) {
-    StringBuilder text = new StringBuilder(VERSION);
-    run.fields().forEach((key, value) -> text.append(key + "=" + value + "\n"));
+  public CompletableFuture<Boolean> record(BrokerRun run, boolean wasIdle) {
     CompletableFuture<KeeperError> written = new CompletableFuture<>();
-    lane.execute(() -> znodes.put(path(), text.toString().getBytes(UTF_8), written::complete));
+    lane.execute(() -> znodes.put(path(), run.text().getBytes(UTF_8), written::complete));
     return written.thenApply(
         error -> {
           if (error != KeeperError.OK) {
@@ -137,14 +130,8 @@ record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements R
 
   private BrokerRun parse(String text) {
     try {
-      Properties fields = new Properties();
-      fields.load(new StringReader(text));
-      return text.startsWith(VERSION)
-          ? BrokerRun.of(
-              fields.stringPropertyNames().stream()
-                  .collect(Collectors.toMap(key -> key, fields::getProperty)))
-          : parseLegacy(text);
-    } catch (IOException | IllegalArgumentException e) {
+      return text.contains(";") ? parseLegacy(text) : BrokerRun.parse(text);
+    } catch (NumberFormatException e) {
       log.warn("Ignoring a damaged znode path={}", path());
       return BrokerRun.NONE;
     }
