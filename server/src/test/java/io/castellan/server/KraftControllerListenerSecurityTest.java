@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * embedded ZooKeeper ensemble.
  */
 @Timeout(180)
+@Tag("slow")
 class KraftControllerListenerSecurityTest {
   private static final String PREFIX = "listener.name.controller.";
   private static final List<String> SERVICES =
@@ -79,7 +80,6 @@ class KraftControllerListenerSecurityTest {
   }
 
   @Test
-  @Tag("slow")
   void controllerListenerWithMutualTlsRejectsClientsWithoutCertificate() throws Exception {
     Map<String, String> config = authorized("User:node");
     config.putAll(tls("SSL"));
@@ -137,7 +137,6 @@ class KraftControllerListenerSecurityTest {
   }
 
   @Test
-  @Tag("slow")
   void controllersAuthenticateWithScramCredentialsFromStorageFormat() throws Exception {
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 1, 2)) {
       cluster.define(1, "controller", scram("secret"));

@@ -69,6 +69,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The schema registry of a single node in ZooKeeper mode. */
+@Tag("slow")
 class RegistryNodeTest {
   private static final String LISTENER = SchemaRegistryConfig.LISTENER;
   private static final String KEY =
@@ -263,7 +264,6 @@ class RegistryNodeTest {
   }
 
   @Test
-  @Tag("slow")
   @SuppressWarnings("try")
   void topicHasAReplicaInEachRack() throws Exception {
     config.putAll(
@@ -281,7 +281,6 @@ class RegistryNodeTest {
   }
 
   @Test
-  @Tag("slow")
   @SuppressWarnings("try")
   void topicIsCreatedBesideACordonedBroker() throws Exception {
     String controller = "127.0.0.1:" + FreePorts.free();
@@ -329,7 +328,6 @@ class RegistryNodeTest {
   }
 
   @Test
-  @Tag("slow")
   @SuppressWarnings("try")
   void takesOverATopicOnceTheOtherRegistryHasStopped() throws Exception {
     try (Node node = start();
@@ -390,7 +388,6 @@ class RegistryNodeTest {
   }
 
   @Test
-  @Tag("slow")
   @SuppressWarnings("try")
   void securedClusterNeedsAKafkaLoginAndAppliesAcls() throws Exception {
     Path keys =
@@ -489,7 +486,6 @@ class RegistryNodeTest {
   }
 
   @Test
-  @Tag("slow")
   @SuppressWarnings("try")
   void clientsOfStrimzisHandlersLogIn() throws Exception {
     config.put(

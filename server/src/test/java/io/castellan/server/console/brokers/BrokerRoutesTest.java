@@ -41,12 +41,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the console's broker pages on two brokers, checking the results with Apache's clients. */
 @Timeout(120)
+@Tag("slow")
 class BrokerRoutesTest {
   private static final String REASSIGNMENTS = "/brokers/reassignments";
   private static final String SECOND_ADDRESS = "127.0.0.1:" + FreePorts.free();

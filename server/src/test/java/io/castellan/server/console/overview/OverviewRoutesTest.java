@@ -63,6 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
 // warning.
 @SuppressWarnings("try")
 @Timeout(180)
+@Tag("slow")
 class OverviewRoutesTest {
   private static final String CONSOLE = "castellan.console.";
   private static final Pattern CHART_SOURCE = Pattern.compile("data-chart-source=\"([^\"]+)\"");
@@ -173,7 +174,6 @@ class OverviewRoutesTest {
   }
 
   @Test
-  @Tag("slow")
   void brokerCountsOnlyTransactionsThatNoCoordinatorWillEnd() throws Exception {
     Map<String, String> unverified = Map.of("transaction.partition.verification.enable", "false");
     try (WebConsoleTestNode node = WebConsoleTestNode.open(directory, unverified);

@@ -51,6 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  * normal build lowers the limits to save time.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("slow")
 class KafkaRequestLimitsTest {
   private static final boolean FULL = CompatibilityMatrix.isFull();
   private static final int MAX_ENTRIES = FULL ? 250_000 : 1500;
@@ -220,7 +221,6 @@ class KafkaRequestLimitsTest {
   }
 
   @TestFactory
-  @Tag("slow")
   Stream<DynamicTest> everyArrayInEveryRequestHasMaximumLength() throws IOException {
     ApiVersions.Response apiVersions =
         (ApiVersions.Response)

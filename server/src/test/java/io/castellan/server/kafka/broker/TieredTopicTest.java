@@ -30,6 +30,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests topics whose config Apache Kafka, or an earlier release, has written to ZooKeeper. */
 @NeedsZooKeeper
+@Tag("slow")
 class TieredTopicTest {
   private static final String TIERED =
       "{\"version\":1,\"config\":{\"remote.storage.enable\":\"true\"}}";

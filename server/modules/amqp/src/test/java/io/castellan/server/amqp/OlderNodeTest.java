@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs nodes that take each other for release 0.3: their links state {@link FormatLevel#BASE}, and
  * their beats have no tagged fields. A run at the current level shows what they must not send.
  */
+@Tag("slow")
 class OlderNodeTest {
   private static final Set<String> UNKNOWN_TO_BASE =
       Set.of("shard-body", "ABANDON", "deleted-queue");

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 // javac warns because ZooKeeper.close() can throw InterruptedException, and NullAway cannot see
 // that each test initializes the ensemble field.
 @SuppressWarnings({"try", "NullAway.Init"})
+@Tag("slow")
 class ZkEnsembleIntegrationTest {
   @TempDir Path directory;
   private TestEnsemble ensemble;
@@ -221,7 +222,6 @@ class ZkEnsembleIntegrationTest {
 
   /** Simulates a connection dropped by a firewall, where neither side sees it close. */
   @Test
-  @Tag("slow")
   @RealTimers
   void closesAbandonedConnectionAfterSessionMovesToAnotherServer() throws Exception {
     createEnsemble(2, 0).startAll();
@@ -257,7 +257,6 @@ class ZkEnsembleIntegrationTest {
    * few leader changes, the server would reach its limit and stop reading from clients.
    */
   @Test
-  @Tag("slow")
   void followersOutstandingRequestCountReturnsToZeroAfterLeaderFails() throws Exception {
     createEnsemble(3, 0).startAll();
     long oldLeader = ensemble.awaitLeader();
@@ -314,7 +313,6 @@ class ZkEnsembleIntegrationTest {
    * behind.
    */
   @Test
-  @Tag("slow")
   void syncsLaggingFollowerAfterFewOrManyMissedWrites() throws Exception {
     createEnsemble(3, 0).startAll();
     long leader = ensemble.awaitLeader();

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Large messages and slow clients on a node whose pools have room for one such message. */
+@Tag("slow")
 class BackpressureTest {
   /** More than the buffers of a socket hold. */
   private static final byte[] LARGE = new byte[8 << 20];
@@ -219,7 +220,6 @@ class BackpressureTest {
   }
 
   @Test
-  @Tag("slow")
   void clientThatNeverReadsIsDroppedOnlyIfTheDiskHasNoRoomEither() throws Exception {
     fill("no-disk", LARGE);
     fill("no-disk-other", LARGE);

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Tests replication on three in-process brokers with Apache ZooKeeper and Apache Kafka's clients.
  */
+@Tag("slow")
 class ThreeBrokerReplicationTest {
   @TempDir Path dir;
   private ThreeBrokerTestCluster cluster;
@@ -121,7 +122,6 @@ class ThreeBrokerReplicationTest {
    * would truncate their whole logs.
    */
   @Test
-  @Tag("slow")
   void keepsAckedRecordsWhenLastIsrMemberLosesItsDisk() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (Admin admin = cluster.admin();
@@ -144,7 +144,6 @@ class ThreeBrokerReplicationTest {
   }
 
   @Test
-  @Tag("slow")
   void deletesTopicWhileOneReplicaIsDown() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (Admin admin = cluster.admin()) {
@@ -220,7 +219,6 @@ class ThreeBrokerReplicationTest {
    * other two.
    */
   @Test
-  @Tag("slow")
   void reportsGroupLagForPartitionsLedByOtherBrokers() throws Exception {
     int metricsPort = FreePorts.free();
     cluster.stop(0);

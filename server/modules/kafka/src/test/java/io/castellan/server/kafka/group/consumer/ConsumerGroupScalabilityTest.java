@@ -35,9 +35,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the cost of a heartbeat or join does not grow with the group size. */
+@Tag("slow")
 class ConsumerGroupScalabilityTest {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
   private static final int LARGE_GROUP_SIZE = 10_000;

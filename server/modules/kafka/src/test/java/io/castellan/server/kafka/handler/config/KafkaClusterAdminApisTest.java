@@ -36,6 +36,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the cluster metadata APIs as clients see them. The expected messages are those of Apache
  * Kafka 3.9.2.
  */
+@Tag("slow")
 final class KafkaClusterAdminApisTest {
   private static final byte TOPIC = ConfigResourceTypes.TOPIC;
   private static final byte BROKER = ConfigResourceTypes.BROKER;

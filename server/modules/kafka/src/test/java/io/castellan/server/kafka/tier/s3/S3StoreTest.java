@@ -50,6 +50,7 @@ import software.amazon.awssdk.utils.Md5Utils;
  * gives.
  */
 @Timeout(50)
+@Tag("slow")
 class S3StoreTest {
   private static final String OK = response(200, "");
   private static final String CREATED =
@@ -512,7 +513,6 @@ class S3StoreTest {
   }
 
   @Test
-  @Tag("slow")
   void checksTheCertificateUnlessToldNotTo() throws Exception {
     char[] password = TestKeyStoreGenerator.PASSWORD.toCharArray();
     Path keys = TestKeyStoreGenerator.make(directory.resolve("keys.p12"), "CN=s3", "ip:127.0.0.1");
