@@ -749,10 +749,8 @@ public final class PartitionLogRecovery {
         end,
         problem);
     segment.truncateTail(validBytes);
-    if (isSalvageable()) {
-      // Another power cut could mix the torn bytes with the next write, which looks like damage.
-      segment.fsync();
-    }
+    // Another power cut could mix the torn bytes with the next write, which looks like damage.
+    segment.fsync();
     // A preallocated segment ends in zeros after every crash.
     truncated |= !config.preallocate();
     if (lostToPowerFailure && end < nextBaseOffset(index)) {

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
@@ -96,6 +97,27 @@ class PartitionLogRecoveryTest {
           policy.equals("compact") ? OptionalLong.empty() : OptionalLong.of(2),
           ReplicaDataLossMarkerFile.read(directory));
     }
+  }
+
+  @Test
+  void secondPowerCutDoesNotBringATornTailBack() throws Exception {
+    Path first = root.resolve("first");
+    Path segment;
+    try (PartitionLogFixture test = PartitionLogFixture.create(first)) {
+      test.appendValues(PartitionLogFixture.NOW, "whole");
+      segment = lastSegment(test);
+    }
+    byte[] whole = Files.readAllBytes(segment);
+    Files.write(segment, Arrays.copyOf(whole, 13), StandardOpenOption.APPEND);
+
+    FaultyDisk disk = FaultyDisk.over(first);
+    PartitionLogFixture.create(disk.root()).log.closeWithoutFlush();
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
+    replay.advanceTo(replay.end());
+    Path second = Files.createDirectory(root.resolve("second"));
+    replay.afterPowerLoss(second);
+
+    assertArrayEquals(whole, Files.readAllBytes(second.resolve(first.relativize(segment))));
   }
 
   @Test
