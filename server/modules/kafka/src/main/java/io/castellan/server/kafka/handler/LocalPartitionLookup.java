@@ -82,7 +82,7 @@ public final class LocalPartitionLookup {
    */
   public Result findReadable(String topic, int partition, boolean allowsFollower) {
     PartitionHandle found = registry.find(topic, partition);
-    return found != null && allowsFollower && found.role().isFollower()
+    return found != null && allowsFollower && found.role().isFollower() && !found.isIncomplete()
         ? new Result(ErrorCode.NONE, found)
         : findLeader(topic, partition);
   }

@@ -35,10 +35,11 @@ final class CompactionGuard {
   /** The offset below which the replacements are that have yet to be fetched and fsynced. */
   private long neededOffset = NONE;
 
-  /** The leader epoch in which {@link #neededOffset} was the high watermark. */
+  /** The leader epoch in which the leader had the records below {@link #neededOffset}. */
   private int neededEpoch;
 
   private boolean deletedWhilePaused;
+  private boolean refetchDue;
 
   /** The glob of the files that hold the old log while it is fetched again. */
   private @Nullable Path copy;
@@ -115,6 +116,7 @@ final class CompactionGuard {
       log().roll(nowMs);
     }
     log().flush();
+    partition.dataLossHandler().onReplacementsFlushed();
     neededOffset = NONE;
     return true;
   }
@@ -173,7 +175,28 @@ final class CompactionGuard {
   /** Takes the replica out of the ISR, after which it fetches the whole log again. */
   void refetch() {
     neededOffset = NONE;
+    refetchDue = true;
     partition.dataLossHandler().onRecordsLost(0);
+  }
+
+  /** Returns whether the log has yet to be truncated for a {@link #refetch}. */
+  boolean isRefetchDue() {
+    return refetchDue;
+  }
+
+  /**
+   * Notes that a damaged log is about to be truncated, and returns whether what stays then lacks
+   * replacements. The leader has them, but may not have fsynced them.
+   */
+  boolean prepareToRepair(long offset, int leaderEpoch) {
+    refetchDue = false;
+    if (offset == 0) {
+      neededOffset = NONE;
+    } else if (losesReplacements(offset) && neededOffset < log().logEndOffset()) {
+      neededOffset = log().logEndOffset();
+      neededEpoch = leaderEpoch;
+    }
+    return neededOffset != NONE;
   }
 
   private void need(long highWatermark, int leaderEpoch) {

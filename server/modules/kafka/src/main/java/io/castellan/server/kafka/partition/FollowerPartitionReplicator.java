@@ -57,6 +57,9 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   /** The leader's log start offset when it said that the next records are remote. */
   private long remoteStartOffset;
 
+  /** Whether the log has lost records, and must be truncated there before the first fetch. */
+  private boolean damaged;
+
   private boolean hasRestarted;
   private boolean verificationScheduled;
   private long nextAskMs = Long.MIN_VALUE;
@@ -77,6 +80,10 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     this.fetchers = context.fetchers();
     this.hasTieredStorage = context.remoteLogs() != null;
     this.stateMachine = new FollowerFetchStateMachine(fetchers.truncateOnFetch(), this);
+    this.damaged = recovery == null && partition.dataLossHandler().isPending();
+    if (damaged) {
+      stateMachine.truncateBeforeFetching();
+    }
   }
 
   /**
@@ -173,6 +180,12 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
         if (!restartAfter(after)) {
           return prefix == null ? BACK_OFF : new NextReplicaFetcherStep.Await(prefix);
         }
+      } else if (damaged && step instanceof FollowerFetchStateMachine.Fetch) {
+        // Invariant: the leader serves, and has all that is truncated here.
+        checkpointsStale = true;
+        partition.dataLossHandler().truncate(leader, leaderEpoch);
+        damaged = partition.dataLossHandler().isPending();
+        return damaged ? STOP : nextAction();
       } else if (recovery != null && recovery.hasReachedTarget()) {
         checkpointsStale |= compaction.flushReplacements(nowMs());
         log().flush();

@@ -7,10 +7,12 @@ import java.util.concurrent.CompletableFuture;
 /** Asks followers where their logs end, for an {@link UncleanRecovery}. Thread-safe. */
 public interface LogEndLookup {
 
+  /** The end of a follower's log, and whether that log has lost records before it. */
+  record FollowerLog(LeaderEpochEndOffset end, boolean damaged) {}
+
   /** Returns {@code castellan.unclean.recovery.timeout.ms}. */
   long timeoutMs();
 
   /** Fails unless the broker follows this one in that epoch, and so takes records from no other. */
-  CompletableFuture<LeaderEpochEndOffset> logEnd(
-      int broker, TopicPartition partition, int leaderEpoch);
+  CompletableFuture<FollowerLog> logEnd(int broker, TopicPartition partition, int leaderEpoch);
 }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.PartitionLogEventListener;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
@@ -20,8 +21,9 @@ import org.slf4j.event.Level;
  * lane.
  *
  * <p>If other replicas are in the ISR, they have the records. This replica then reports a storage
- * error until the controller removes it from the ISR, truncates its log at the first lost offset,
- * and fetches the rest again. If it is the only ISR member, it continues with the gap.
+ * error until the controller removes it from the ISR. Once a leader serves, it truncates its log at
+ * the first lost offset, and fetches the rest again. If it is the only ISR member, it continues
+ * with the gap.
  */
 final class ReplicaDataLossHandler implements PartitionLogEventListener {
   private static final Logger log = LoggerFactory.getLogger(ReplicaDataLossHandler.class);
@@ -37,6 +39,9 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   private boolean caughtUp;
   private boolean tailInDoubt;
   private boolean mayBeSnapshot;
+
+  /** Whether the marker file stays until the {@link CompactionGuard} has what was truncated. */
+  private boolean awaitsReplacements;
 
   /** The directory that is known to have {@link ReplicaFlag#INTACT}. */
   private volatile @Nullable Path markedIntact;
@@ -92,7 +97,8 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
     ReplicaFlag.INTACT.set(partition.log().directory(), false);
     if (fromOffset < firstLostOffset) {
       firstLostOffset = fromOffset;
-      ReplicaDataLossMarkerFile.write(partition.log().directory(), fromOffset);
+      ReplicaDataLossMarkerFile.write(
+          partition.log().directory(), awaitsReplacements ? 0 : fromOffset);
     }
     if (role.isLeader() || role.isFollower()) {
       partition.markOffline();
@@ -197,8 +203,8 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   /**
-   * Returns true if this replica has lost records and {@link #prepareForRole} has not yet handled
-   * that loss.
+   * Returns true if this replica has lost records, and has neither truncated its log nor accepted
+   * the gap.
    */
   boolean isPending() {
     return firstLostOffset != NONE_LOST;
@@ -227,26 +233,65 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
       // replica, which then needs the records that follow the lost ones.
       return true;
     }
-    PartitionLog local = partition.log();
-    if (!inSync) {
-      logger()
-          .log(
-              log,
-              Level.WARN,
-              "This replica lost records in a crash or disk failure; truncating its log to the first lost offset and fetching the rest from the leader",
-              partition.topicPartition(),
-              "leader={} fromOffset={} untilOffset={}",
-              partitionState.leader(),
-              firstLostOffset,
-              local.logEndOffset());
-      local.truncateTo(firstLostOffset, partition.lane().clock().wallClockMs());
-      local.flush();
+    if (inSync) {
+      awaitsReplacements = false;
+      endLoss();
+    } else if (!hasRecordsAfterLoss()) {
+      truncate(partitionState.leader(), partitionState.leaderEpoch());
     }
-    restoreTopicId(local);
-    ReplicaDataLossMarkerFile.delete(local.directory());
+    // Invariant: the records after the lost ones stay until a leader serves, because it may need
+    // them for its UncleanRecovery. The replicator truncates them before its first fetch.
+    return true;
+  }
+
+  /** A log that has lost its start is of no use to a leader, which would delete its own. */
+  private boolean hasRecordsAfterLoss() {
+    LogView view = partition.view();
+    return firstLostOffset >= view.segments()[0].baseOffset()
+        && firstLostOffset < view.logEndOffset()
+        && view.latestLeaderEpoch() >= 0
+        && !partition.compactionGuard().isRefetchDue();
+  }
+
+  /** Truncates the log at the first lost offset. The replica must be out of the ISR. */
+  void truncate(int leader, int leaderEpoch) {
+    PartitionLog local = partition.log();
+    logger()
+        .log(
+            log,
+            Level.WARN,
+            "This replica lost records in a crash or disk failure; truncating its log to the first lost offset and fetching the rest from the leader",
+            partition.topicPartition(),
+            "leader={} fromOffset={} untilOffset={}",
+            leader,
+            firstLostOffset,
+            local.logEndOffset());
+    awaitsReplacements = partition.compactionGuard().prepareToRepair(firstLostOffset, leaderEpoch);
+    if (awaitsReplacements) {
+      // A restart forgets which replacements the rest of the log needs, so it must fetch all again.
+      ReplicaDataLossMarkerFile.write(local.directory(), 0);
+    }
+    local.truncateTo(firstLostOffset, partition.lane().clock().wallClockMs());
+    local.flush();
+    if (!partition.isOffline()) { // The truncation may have found a further loss.
+      endLoss();
+    }
+  }
+
+  private void endLoss() {
+    restoreTopicId(partition.log());
+    if (!awaitsReplacements) {
+      ReplicaDataLossMarkerFile.delete(partition.log().directory());
+    }
     firstLostOffset = NONE_LOST;
     partition.storage().refreshCheckpoints(partition.topicPartition(), () -> {}, () -> {});
-    return true;
+  }
+
+  void onReplacementsFlushed() {
+    if (awaitsReplacements && !isPending()) {
+      ReplicaDataLossMarkerFile.delete(partition.log().directory());
+      awaitsReplacements = false;
+    }
   }
 
   /** Asks the controller to resend this broker's partition states. */

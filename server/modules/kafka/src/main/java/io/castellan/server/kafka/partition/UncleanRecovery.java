@@ -41,7 +41,8 @@ final class UncleanRecovery {
   private final int leaderEpoch;
   private final long deadlineMs;
   private final Set<Integer> silent;
-  private final Map<Integer, LeaderEpochEndOffset> ends = new TreeMap<>();
+  private final Map<Integer, LeaderEpochEndOffset> intactEnds = new TreeMap<>();
+  private final Map<Integer, LeaderEpochEndOffset> damagedEnds = new TreeMap<>();
   private final CompletableFuture<Void> completed = new CompletableFuture<>();
 
   /** The end of the log that is being fetched, or null while the followers are awaited. */
@@ -102,6 +103,8 @@ final class UncleanRecovery {
   /** Fetches from the best follower that has not been tried, or leads if none has more. */
   void fetchNext() {
     LeaderEpochEndOffset own = partition.handle().logEnd();
+    // Invariant: a damaged log supplies only what no intact one has, because its gaps are copied.
+    var ends = LogEnds.mostComplete(intactEnds, own).isPresent() ? intactEnds : damagedEnds;
     Integer source = LogEnds.mostComplete(ends, own).orElse(null);
     if (source == null) {
       if (partition.leadAfterRecovery()) {
@@ -135,9 +138,10 @@ final class UncleanRecovery {
                 partition.executor()::executeOnLaneThread);
   }
 
-  private void onLogEnd(int broker, LeaderEpochEndOffset end) {
+  private void onLogEnd(int broker, LogEndLookup.FollowerLog follower) {
+    LeaderEpochEndOffset end = follower.end();
     if (end.epoch() <= leaderEpoch) {
-      ends.put(broker, end);
+      (follower.damaged() ? damagedEnds : intactEnds).put(broker, end);
     } else if (end.epoch() - leaderEpoch <= LeaderEpochGuard.MAX_STEPS) {
       // Only restored metadata is behind a log, and a leader cannot append after a later epoch.
       target = end;

@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.ReplicaDataLossMarkerFile;
 import io.castellan.server.kafka.partition.ReplicaTrio.Replica;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.testing.Await;
@@ -23,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks two invariants across power cuts. A leader's log reaches as far as that of any replica
@@ -137,8 +138,15 @@ class CompactionGuardTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"table", "__amqp_classic", "__amqp_definitions", "__share_group_state"})
-  void randomHistoriesKeepTheInvariants(String topic) throws Exception {
+  @CsvSource({
+    "table, false",
+    "table, true",
+    "__amqp_classic, false",
+    "__amqp_classic, true",
+    "__amqp_definitions, false",
+    "__share_group_state, false"
+  })
+  void randomHistoriesKeepTheInvariants(String topic, boolean damage) throws Exception {
     String policy =
         switch (topic) {
           case "table" -> "compact";
@@ -148,7 +156,8 @@ class CompactionGuardTest {
     for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       try (ReplicaTrio trio =
           new ReplicaTrio(root, topic, Map.of("cleanup.policy", policy, "segment.bytes", "600"))) {
-        assertDoesNotThrow(new History(trio, policy, new Random(seed))::run, "seed " + seed);
+        assertDoesNotThrow(
+            new History(trio, policy, damage, new Random(seed))::run, "seed " + seed);
       }
     }
   }
@@ -156,14 +165,16 @@ class CompactionGuardTest {
   private static final class History {
     private final ReplicaTrio trio;
     private final String policy;
+    private final boolean damage;
     private final Random random;
 
     /** The model: the table at each end that a log has ever had. */
     private final Map<LeaderEpochEndOffset, Map<String, String>> tables = new HashMap<>();
 
-    History(ReplicaTrio trio, String policy, Random random) {
+    History(ReplicaTrio trio, String policy, boolean damage, Random random) {
       this.trio = trio;
       this.policy = policy;
+      this.damage = damage;
       this.random = random;
     }
 
@@ -213,17 +224,21 @@ class CompactionGuardTest {
         // Only a replica that was in sync can do without its leader. The late one may lag.
         punctual.forEach(Replica::catchUp);
       }
+      Replica damaged = damage ? trio.get((leader + 1 + random.nextInt(2)) % 3) : null;
       for (Replica replica : trio.replicas) {
+        LogView view = replica.view();
         replica.cutPower(random.nextBoolean() ? null : random.nextLong());
+        if (replica == damaged) {
+          // The records stay, so that the model need not know which replicas had them.
+          ReplicaDataLossMarkerFile.write(
+              replica.directory(), random.nextLong(view.logStartOffset(), view.logEndOffset() + 1));
+        }
       }
       punctual.forEach(Replica::start);
-      trio.appoint(leader);
       long longest =
-          punctual.stream()
-              .mapToLong(one -> one.handle().view().logEndOffset())
-              .max()
-              .orElseThrow();
-      trio.awaitLeader();
+          punctual.stream().mapToLong(one -> one.view().logEndOffset()).max().orElseThrow();
+      trio.elect(leader);
+
       assertEquals(longest, trio.leader().handle().view().logEndOffset());
       assertEquals(expected(), trio.leader().table());
       if (late != null) {

@@ -119,7 +119,7 @@ class ExternallyDeletedLogFilesTest {
       assertEquals(
           ErrorCode.NONE, broker.applyLeaderAndIsr(PARTITION, 8, 3, List.of(8), BOTH_REPLICAS));
       assertTrue(broker.find(PARTITION).role().isFollower());
-      assertEquals(2, broker.find(PARTITION).view().logEndOffset());
+      assertTruncatesOnceTheLeaderResponds(broker);
       assertEquals(List.of(), broker.offline);
     }
   }
@@ -143,7 +143,7 @@ class ExternallyDeletedLogFilesTest {
           broker.becomeLeader(PARTITION, 3, BOTH_REPLICAS, BOTH_REPLICAS));
       assertEquals(
           ErrorCode.NONE, broker.applyLeaderAndIsr(PARTITION, 8, 4, List.of(8), BOTH_REPLICAS));
-      assertEquals(2, broker.find(PARTITION).view().logEndOffset());
+      assertTruncatesOnceTheLeaderResponds(broker);
     }
     try (ReplicaManagerFixture broker = start()) {
       assertEquals(ErrorCode.NONE, broker.becomeLeader(PARTITION, 5, BOTH_REPLICAS, BOTH_REPLICAS));
@@ -374,5 +374,18 @@ class ExternallyDeletedLogFilesTest {
         Files.delete(file);
       }
     }
+  }
+
+  private static void assertTruncatesOnceTheLeaderResponds(ReplicaManagerFixture broker) {
+    PartitionHandle replica = broker.find(PARTITION);
+    assertEquals(5, replica.view().logEndOffset());
+    broker.onLaneOf(
+        PARTITION,
+        () ->
+            replica
+                .partition()
+                .fetchFrom(8, replica.role().leaderEpoch())
+                .onEpochEnd(replica.logEnd()));
+    assertEquals(2, replica.view().logEndOffset());
   }
 }

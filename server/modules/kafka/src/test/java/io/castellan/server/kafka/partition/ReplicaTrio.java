@@ -270,6 +270,19 @@ final class ReplicaTrio implements AutoCloseable {
               () -> task.accept(handle().partition().log()), handle().partition().executor()));
     }
 
+    Path directory() {
+      return disk.root().resolve(id.toString());
+    }
+
+    /** Works before the replica has a role. */
+    LogView view() {
+      PartitionLaneAssignment placement = broker().logManager.placement(id);
+      return ReplicaManagerFixture.await(
+          CompletableFuture.supplyAsync(
+              () -> requireNonNull(placement.owner().get(id)).partition().view(),
+              placement.executor()));
+    }
+
     boolean isInDoubt() {
       return broker().directories.online().get(0).state().isTailInDoubt(id);
     }
@@ -332,6 +345,15 @@ final class ReplicaTrio implements AutoCloseable {
         return false;
       }
       NextReplicaFetcherStep next = call(follower::resume);
+      if (next instanceof NextReplicaFetcherStep.SendRequest request
+          && request.step() instanceof FollowerFetchStateMachine.FetchEpochEndOffset lookup) {
+        LeaderEpochFileCache.Entry end =
+            get(follower.leader()).view().endOffsetForEpoch(lookup.epoch());
+        respond(
+            done ->
+                follower.onEpochEnd(
+                    new LeaderEpochEndOffset(end.epoch(), end.startOffset()), done));
+      }
       if (!(next instanceof NextReplicaFetcherStep.SendRequest request
           && request.step() instanceof FollowerFetchStateMachine.Fetch fetch)) {
         return true;
@@ -407,16 +429,18 @@ final class ReplicaTrio implements AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<LeaderEpochEndOffset> logEnd(
+    public CompletableFuture<FollowerLog> logEnd(
         int other, TopicPartition partition, int leaderEpoch) {
       lookups.incrementAndGet();
       ReplicaManagerFixture peer = get(other).broker;
       PartitionHandle found = peer == null ? null : peer.replicaManager.registry().find(partition);
       if (found != null && found.role().follows(index, leaderEpoch)) {
-        return CompletableFuture.completedFuture(found.logEnd());
+        return CompletableFuture.completedFuture(
+            new FollowerLog(found.logEnd(), found.isIncomplete()));
       }
       return timeoutMs == 0
-          ? CompletableFuture.completedFuture(LeaderEpochEndOffset.UNDEFINED)
+          ? CompletableFuture.completedFuture(
+              new FollowerLog(LeaderEpochEndOffset.UNDEFINED, false))
           : CompletableFuture.failedFuture(new IOException("down"));
     }
   }

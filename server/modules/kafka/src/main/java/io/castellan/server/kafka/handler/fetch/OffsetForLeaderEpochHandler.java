@@ -76,8 +76,10 @@ public final class OffsetForLeaderEpochHandler
     }
     if (found.partition().role().follows(replicaId, requested.leaderEpoch())) {
       LeaderEpochEndOffset last = found.partition().logEnd();
+      ErrorCode damage =
+          found.partition().isIncomplete() ? ErrorCode.CORRUPT_MESSAGE : ErrorCode.NONE;
       return new OffsetForLeaderEpoch.Response.EpochEndOffset(
-          ErrorCode.NONE.code(), requested.partition(), last.epoch(), last.endOffset());
+          damage.code(), requested.partition(), last.epoch(), last.endOffset());
     }
     LeaderEpochFileCache.Entry end =
         found.partition().view().endOffsetForEpoch(requested.leaderEpoch());

@@ -120,6 +120,13 @@ public final class FollowerFetchStateMachine {
     return new Fetch(log.logEndOffset(), lastEpoch);
   }
 
+  /** Finds the common prefix without a Fetch, whose offset the leader would count as replicated. */
+  public void truncateBeforeFetching() {
+    if (pendingSteps.isEmpty()) {
+      pendingSteps.add(new FetchEpochEndOffset(log.latestEpoch()));
+    }
+  }
+
   /** Records that a step that truncates or restarts the log has been performed. */
   public void onTruncated() {
     pendingSteps.remove();

@@ -17,10 +17,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks up followers' log ends with OffsetForLeaderEpoch. Apache Kafka refuses that as it does any
- * request for a partition that it does not lead.
+ * request for a partition that it does not lead. A follower whose log is damaged reports its end
+ * with CORRUPT_MESSAGE.
  */
 public final class LogEndClient implements LogEndLookup {
   private static final int FIRST_WITH_REPLICA_ID = 3;
+  private static final int DAMAGED = ErrorCode.CORRUPT_MESSAGE.code();
 
   private final int brokerId;
   private final long timeoutMs;
@@ -39,7 +41,7 @@ public final class LogEndClient implements LogEndLookup {
   }
 
   @Override
-  public CompletableFuture<LeaderEpochEndOffset> logEnd(
+  public CompletableFuture<FollowerLog> logEnd(
       int broker, TopicPartition partition, int leaderEpoch) {
     BrokerClient client = clients.apply(broker);
     if (client == null) {
@@ -55,9 +57,11 @@ public final class LogEndClient implements LogEndLookup {
         .thenApply(response -> response.topics().get(0).partitions().get(0))
         .thenCompose(
             end ->
-                end.errorCode() == ErrorCode.NONE.code()
+                end.errorCode() == ErrorCode.NONE.code() || end.errorCode() == DAMAGED
                     ? CompletableFuture.completedFuture(
-                        new LeaderEpochEndOffset(end.leaderEpoch(), end.endOffset()))
+                        new FollowerLog(
+                            new LeaderEpochEndOffset(end.leaderEpoch(), end.endOffset()),
+                            end.errorCode() == DAMAGED))
                     : CompletableFuture.failedFuture(
                         new IOException(ErrorCode.forCode(end.errorCode()).name())));
   }
