@@ -81,6 +81,32 @@ class NodeHealthTest {
   }
 
   @Test
+  void aPeerThatShutsDownWhileTheQuorumIsAskedDoesNotCount() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1, 2, 3)) {
+      start(cluster, "raft", KraftTestCluster.COMBINED, "controller", "controller", "broker");
+      cluster.everyBroker().awaitBrokers(2);
+      try (Admin admin = cluster.admin()) {
+        NewTopic topic = new NewTopic("t", Map.of(0, List.of(1, 4)));
+        admin.createTopics(List.of(topic.configs(Map.of("min.insync.replicas", "1")))).all().get();
+      }
+      await("can-stop", "200 can stop");
+      var peers = requireNonNull(cluster.node(1).broker()).logCluster();
+
+      var isOutdated =
+          cluster
+              .node(1)
+              .health()
+              .canStop()
+              .thenApply(verdict -> verdict.isSafe() && !peers.liveBrokers().contains(4));
+      // Sleep until the peer has responded, which is long before the quorum does.
+      Thread.sleep(600);
+      cluster.stop(4);
+
+      assertFalse(isOutdated.get());
+    }
+  }
+
+  @Test
   void aBlockedLaneFailsReadinessAndThenLiveness() throws Exception {
     CompletableFuture<Void> release = new CompletableFuture<>();
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {

@@ -93,18 +93,22 @@ final class BrokerChecks implements HealthSource {
 
   @Override
   public CompletableFuture<StopVerdict> canStop() {
+    CompletableFuture<StopVerdict> quorum = lifecycle.canStop();
+    // The ISRs are read last, because a peer may shut down while the quorum is asked.
     CompletableFuture<StopVerdict> partitions =
         lifecycle
             .confirmImage()
             .thenComposeAsync(
                 isCurrent ->
                     isCurrent
-                        ? respondingPeers().thenApplyAsync(this::checkPartitions, scans)
+                        ? respondingPeers()
+                            .thenCombineAsync(
+                                quorum, (peers, unused) -> checkPartitions(peers), scans)
                         : completedFuture(
                             StopVerdict.unknown(
                                 "this node cannot confirm that its metadata is current")),
                 scans);
-    return lifecycle.canStop().thenCombine(partitions, StopVerdict::and);
+    return quorum.thenCombine(partitions, StopVerdict::and);
   }
 
   /** Asks the brokers that share a partition with this one, since an ISR outlasts a dead member. */
