@@ -94,7 +94,7 @@ public enum Fault {
   WAITING_FOR_HISTORY(
       "This server has lost transactions, and waits for a leader that has them. Start the other servers, or put its dataLogDir back and restart it. If too few servers with their logs are left to elect a leader, run %s, but first on any waiting server whose data ends later. This server's ends at zxid %s"),
   TXN_LOG_GAP(
-      "transactions %s to %s are missing between this log and %s. Restore dataDir and dataLogDir from one backup or, to resync while the other servers have a leader, %s"),
+      "transactions %s to %s are missing between this log and %s. Restore dataDir and dataLogDir from one backup. A member of an ensemble recovers by itself once the others have a leader. To give up all of this server's data instead, stop it and %s"),
   TXN_LOG_DAMAGED(
       "The last valid transaction before the damage is %s; zkTxnLogToolkit.sh -c writes a copy of the log truncated there"),
   TXN_LOG_UNREADABLE(

@@ -434,6 +434,9 @@ public final class ZooKeeperServer implements HealthSource, AutoCloseable {
     historyLane.start();
     QuorumPeerConfig peerConfig = QuorumPeerConfig.of(config, ensembleConfig);
     QuorumPeerStorage store = storage.directories().quorumPeerStore();
+    if (peerConfig.quorumConfig().quorumVerifier().isCurrentQuorum(Set.of(peerConfig.serverId()))) {
+      store.witness().refuseGap();
+    }
     NettyTransport quorumTransport;
     NettyTransport electionTransport;
     if (sharedPort == null) {

@@ -174,8 +174,10 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     if (checks % CHECKS_PER_REMINDER == CHECKS_BEFORE_REMINDER) {
       log.error(
           "{}",
-          Fault.WAITING_FOR_HISTORY.text(
-              lost.acceptCommand(), Zxid.hex(pipeline.tree().lastZxid())));
+          lost.gap() != null
+              ? lost.gap().getMessage()
+              : Fault.WAITING_FOR_HISTORY.text(
+                  lost.acceptCommand(), Zxid.hex(pipeline.tree().lastZxid())));
     }
     storage.checkLossAccepted(
         () -> lane.schedule(LOSS_CHECK_MS, () -> awaitHistory(startGeneration, checks + 1)));

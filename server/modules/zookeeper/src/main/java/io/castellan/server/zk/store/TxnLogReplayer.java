@@ -5,12 +5,15 @@ import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.zab.Zxid;
+import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,20 +28,20 @@ final class TxnLogReplayer {
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final int CLOCK_CHECK_INTERVAL = 1024;
   private static final int CHUNK_BYTES = 1 << 18;
-  private static final int EPOCH_SHIFT = 32;
 
   private final ZkDataDirLayout layout;
-  private final RecoveryVisitor visitor;
+  private final Consumer<LoggedTxn> visitor;
   private final int maxLengthBytes;
   private final LongSupplier nanoTime;
   private long lastZxid;
   private long replayedCount;
   private long nextProgressNanos;
   private @Nullable Path previousFile;
+  private @Nullable StorageException gap;
 
   TxnLogReplayer(
       ZkDataDirLayout layout,
-      RecoveryVisitor visitor,
+      Consumer<LoggedTxn> visitor,
       int maxLengthBytes,
       long snapshotZxid,
       LongSupplier nanoTime) {
@@ -58,50 +61,53 @@ final class TxnLogReplayer {
     return replayedCount;
   }
 
-  /** Replays all transactions after the last applied zxid. */
-  void replay(List<ZkDataDirLayout.ZxidFile> logs) {
+  /**
+   * Replays the transactions up to any gap, and returns the error for that. Only {@code repair}
+   * changes files.
+   */
+  Optional<StorageException> replay(List<ZkDataDirLayout.ZxidFile> logs, boolean repair) {
     int first = 0;
     while (first + 1 < logs.size() && logs.get(first + 1).zxid() <= lastZxid + 1) {
       first++;
     }
-    for (int i = first; i < logs.size(); i++) {
-      replayFile(logs.get(i), i == logs.size() - 1);
+    for (int i = first; i < logs.size() && gap == null; i++) {
+      replayFile(logs.get(i), i == logs.size() - 1, repair);
     }
+    return Optional.ofNullable(gap);
   }
 
-  private void replayFile(ZkDataDirLayout.ZxidFile log, boolean newest) {
+  private void replayFile(ZkDataDirLayout.ZxidFile log, boolean newest, boolean repair) {
     Path file = log.path();
     try (TxnLogFileReader reader = new TxnLogFileReader(log, maxLengthBytes, newest)) {
       for (TxnLogFileReader.Entry entry = reader.next(); entry != null; entry = reader.next()) {
         if (entry.zxid() > lastZxid) {
-          if (reader.entryCount() == 1) {
-            checkNoGap(file, entry.zxid());
+          if (reader.entryCount() == 1 && isAfterGap(entry.zxid())) {
+            gap =
+                StorageException.invalidState(
+                    file,
+                    Fault.TXN_LOG_GAP.text(
+                        Zxid.hex(lastZxid + 1),
+                        Zxid.hex(entry.zxid() - 1),
+                        previousFile == null ? "the snapshot" : previousFile,
+                        layout.moveAwayAdvice()));
+            return;
           }
-          visitor.replay(reader.decode(entry));
+          visitor.accept(reader.decode(entry));
           lastZxid = entry.zxid();
           replayedCount++;
           logProgress(file);
         }
       }
-      finalizeFile(file, reader, newest);
+      if (repair) {
+        finalizeFile(file, reader, newest);
+      }
     }
     previousFile = file;
   }
 
-  /**
-   * Fails on a zxid gap within an epoch, which means that the previous file or its tail is missing.
-   */
-  private void checkNoGap(Path file, long zxid) {
-    boolean sameEpoch = zxid >> EPOCH_SHIFT == lastZxid >> EPOCH_SHIFT;
-    if (sameEpoch && zxid != lastZxid + 1) {
-      throw StorageException.invalidState(
-          file,
-          Fault.TXN_LOG_GAP.text(
-              Zxid.hex(lastZxid + 1),
-              Zxid.hex(zxid - 1),
-              previousFile == null ? "the snapshot" : previousFile,
-              layout.moveAwayAdvice()));
-    }
+  /** An epoch may end at any zxid, but the next one counts from 1. */
+  private boolean isAfterGap(long zxid) {
+    return zxid != lastZxid + 1 && Zxid.counter(zxid) > 1;
   }
 
   /**

@@ -46,10 +46,18 @@ public final class TxnLogWitness {
    * @param maxZxid one that it had not passed, or {@link Long#MAX_VALUE} if that is unknown
    * @param keptZxid the end of the remaining data
    * @param acceptCommand the command that gives them up
+   * @param gap the error if they are missing from the middle, which no command gives up
    */
-  public record LostLog(long loggedZxid, long maxZxid, long keptZxid, String acceptCommand) {
+  public record LostLog(
+      long loggedZxid,
+      long maxZxid,
+      long keptZxid,
+      String acceptCommand,
+      @Nullable StorageException gap) {
     String text() {
-      return Fault.TXN_LOG_MISSING.text(Zxid.hex(loggedZxid), Zxid.hex(keptZxid), acceptCommand);
+      return gap != null
+          ? String.valueOf(gap.getMessage())
+          : Fault.TXN_LOG_MISSING.text(Zxid.hex(loggedZxid), Zxid.hex(keptZxid), acceptCommand);
     }
   }
 
@@ -75,9 +83,16 @@ public final class TxnLogWitness {
         || (closed ? zxid : logEnd) < logged
         || (outdated && hasNoLog && state.has(HAS_FILES))) {
       long maxZxid = (closed && !outdated) ? logged : Long.MAX_VALUE;
-      loss = new LostLog(logged, maxZxid, zxid, layout.acceptCommand());
+      loss = new LostLog(logged, maxZxid, zxid, layout.acceptCommand(), null);
     }
     return loss;
+  }
+
+  /** Counts the logs after a gap as lost. The gap is its own evidence, so nothing is recorded. */
+  void onGap(StorageException gap) {
+    long logEnd = ZkDataRecovery.logEnd(layout, ZkDataDirectories.MAX_RECORD_BYTES);
+    long maxZxid = check(logEnd) == null ? logEnd : Long.MAX_VALUE;
+    loss = new LostLog(logEnd, maxZxid, zxid, layout.acceptCommand(), gap);
   }
 
   /** Apache ZooKeeper leaves the record as it is, so a closed log may have grown. */
@@ -92,6 +107,13 @@ public final class TxnLogWitness {
 
   public @Nullable LostLog loss() {
     return loss;
+  }
+
+  /** Throws if the log has a gap. For a member without which no leader can be elected. */
+  public void refuseGap() {
+    if (loss != null && loss.gap() != null) {
+      throw loss.gap();
+    }
   }
 
   /** Throws if there is a loss that the operator has not accepted. */
@@ -133,7 +155,7 @@ public final class TxnLogWitness {
   }
 
   boolean isLossAccepted() {
-    return read().has(ACCEPTED);
+    return read().has(ACCEPTED) && (loss == null || loss.gap() == null);
   }
 
   /** Forgets any loss, because the leader's history is on disk or the operator has accepted it. */

@@ -166,21 +166,26 @@ public final class ZkDataDirectories implements AutoCloseable {
    *     explain, or is absent while {@code zookeeper.db.autocreate} is false
    */
   public void recover(ZnodeTree tree) {
-    replay(tree, txn -> {});
+    replay(tree, txn -> {}, ZkDataRecovery::refuse);
     txnLog.witness().refuseLoss();
     txnLog.witness().onComplete();
   }
 
   /**
-   * Recovers the tree of an ensemble's member. It starts even if its log is lost, because the
-   * leader can replace that.
+   * Recovers the tree of an ensemble's member. It starts even if its log is lost or has a gap,
+   * because the leader can replace that.
    *
    * @param onReplayed receives each transaction replayed from the log
    */
   public void recover(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
-    replay(tree, onReplayed.andThen(txn -> replayedDigest = txn.digest() != null));
+    replay(
+        tree,
+        onReplayed.andThen(txn -> replayedDigest = txn.digest() != null),
+        txnLog.witness()::onGap);
     TxnLogWitness.LostLog loss = txnLog.witness().loss();
-    if (loss != null) {
+    if (loss != null && loss.gap() != null) {
+      log.warn("{}", loss.text());
+    } else if (loss != null) {
       txnLog.witness().onWaiting();
       log.warn(
           "The latest transaction log is missing, so this server copies the leader's data. If that is unexpected, check dataLogDir and its volume dir={} loggedZxid={} zxid={}",
@@ -195,12 +200,16 @@ public final class ZkDataDirectories implements AutoCloseable {
     return replayedDigest && disk.digest() && recovered.digestMismatchCount() == 0;
   }
 
-  private void replay(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
+  private void replay(
+      ZnodeTree tree, Consumer<LoggedTxn> onReplayed, Consumer<StorageException> onGap) {
     ZkRecoveryConfig config = new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot());
     ZkDataRecovery.Result recovered =
         new ZkDataRecovery(layout, config, clock::nanoTime)
-            .recover(new DataTreeLoader(tree, onReplayed));
+            .recover(new DataTreeLoader(tree, onReplayed), onGap);
     metrics.onRecovered(recovered.snapshotMs(), recovered.replayMs(), recovered.replayedCount());
+    if (txnLog.witness().loss() != null) {
+      return; // The files around a gap stay as they are until the leader replaces them.
+    }
     long logEnd =
         recovered.replayedCount() > 0
             ? recovered.lastZxid()

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,6 +63,11 @@ public final class ZkDataRecovery {
    *     missing; the message gives the file and position
    */
   public Result recover(RecoveryVisitor visitor) {
+    return recover(visitor, ZkDataRecovery::refuse);
+  }
+
+  /** If {@code onGap} returns, the recovery ends before the gap and leaves the later logs alone. */
+  Result recover(RecoveryVisitor visitor, Consumer<StorageException> onGap) {
     long startNanos = nanoTime.getAsLong();
     layout.deleteUnfinished();
     ZkDataDirLayout.@Nullable ZxidFile snapshot = loadSnapshot(visitor);
@@ -72,8 +78,9 @@ public final class ZkDataRecovery {
     }
     long snapshotZxid = snapshot == null ? 0 : snapshot.zxid();
     TxnLogReplayer replayer =
-        new TxnLogReplayer(layout, visitor, config.maxLengthBytes(), snapshotZxid, nanoTime);
-    replayer.replay(logs);
+        new TxnLogReplayer(
+            layout, visitor::replay, config.maxLengthBytes(), snapshotZxid, nanoTime);
+    replayer.replay(logs, true).ifPresent(onGap);
     visitor.finish(layout.snapshotDirectory());
     warnIfBehindSnapshot(replayer.lastZxid());
     long endNanos = nanoTime.getAsLong();
@@ -89,6 +96,11 @@ public final class ZkDataRecovery {
         replayer.replayedCount(),
         TimeUnit.NANOSECONDS.toMillis(loadedNanos - startNanos),
         TimeUnit.NANOSECONDS.toMillis(endNanos - loadedNanos));
+  }
+
+  @SuppressWarnings("DoNotCallSuggester") // It is a callback.
+  static void refuse(StorageException gap) {
+    throw gap;
   }
 
   private void warnIfBehindSnapshot(long recoveredZxid) {
@@ -146,8 +158,8 @@ public final class ZkDataRecovery {
           layout.snapshotDirectory(),
           "no valid snapshot among the "
               + tried
-              + " tried. Restore one from a backup or, if the other servers of an ensemble have a leader, move version-2 away to"
-              + " resync from the leader");
+              + " tried. Restore one from a backup or, to resync while the other servers have a leader, "
+              + layout.moveAwayAdvice());
     }
     return null;
   }

@@ -18,7 +18,10 @@ public final class ZkDirectoryReport {
 
   private ZkDirectoryReport() {}
 
-  /** Reads the names of the files, the state and the newest log. Throws if that log is damaged. */
+  /**
+   * Reads the names of the files, the state and the logs since the newest snapshot. Throws if they
+   * are damaged or have a gap.
+   */
   public static DirectoryReport of(Path dataDir, Path dataLogDir) {
     ZkDataDirLayout layout =
         ZkDataDirLayout.of(
@@ -41,6 +44,11 @@ public final class ZkDirectoryReport {
     if (snapshot < 0) {
       return new DirectoryReport(
           dataDir, KIND, facts, logEnd == 0 ? List.of() : List.of(missingSnapshot(layout)));
+    }
+    if (logEnd > snapshot) {
+      new TxnLogReplayer(layout, txn -> {}, ZkDataDirectories.MAX_RECORD_BYTES, snapshot, () -> 0)
+          .replay(layout.logs(), false)
+          .ifPresent(ZkDataRecovery::refuse);
     }
     new ZabEpochFiles(layout, () -> {})
         .currentEpoch()

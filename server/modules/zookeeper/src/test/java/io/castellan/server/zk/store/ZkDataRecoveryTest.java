@@ -133,8 +133,8 @@ class ZkDataRecoveryTest {
     String problem = recoveryError();
     assertTrue(
         problem.endsWith(
-            "no valid snapshot among the 1 tried. Restore one from a backup or, if the other servers of an ensemble have a leader,"
-                + " move version-2 away to resync from the leader"),
+            "no valid snapshot among the 1 tried. Restore one from a backup or, to resync while the other servers have a leader, "
+                + layout.moveAwayAdvice()),
         problem);
   }
 
@@ -278,6 +278,29 @@ class ZkDataRecoveryTest {
     TxnLogFixtures.write(layout, 1, 3);
     TxnLogFixtures.write(layout, 0x200000001L, 0x200000002L);
     assertEquals(0x200000002L, recover(new RecordingSnapshotAndTxnVisitor()).lastZxid());
+  }
+
+  /** An older dataDir, beside logs that have been purged since. */
+  @Test
+  void startAndInspectionFailIfTheLogsBeginInTheMiddleOfALaterEpoch() {
+    snapshot(0x100000003L);
+    TxnLogFixtures.write(layout, 0x200000002L, 0x200000003L);
+    String problem = recoveryError();
+    assertTrue(problem.contains("0x100000004 to 0x200000001 are missing"), problem);
+    assertEquals(
+        problem,
+        assertThrows(StorageException.class, () -> ZkDirectoryReport.of(directory, directory))
+            .getMessage());
+  }
+
+  @Test
+  void inspectionLeavesATornTailAlone() throws IOException {
+    snapshot(0);
+    TxnLogFixtures.write(layout, 1, 3);
+    byte[] original = Files.readAllBytes(layout.log(1));
+    Files.write(layout.log(1), Arrays.copyOf(original, original.length - 1));
+    assertEquals(List.of(), ZkDirectoryReport.of(directory, directory).losses());
+    assertEquals(original.length - 1, Files.size(layout.log(1)));
   }
 
   @Test

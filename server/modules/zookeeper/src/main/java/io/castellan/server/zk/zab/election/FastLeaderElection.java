@@ -437,10 +437,13 @@ public final class FastLeaderElection {
     JointQuorumVerifier quorum = candidateState.quorumVerifier();
     boolean isIndispensable =
         quorum.voters().size() == 2 && !quorum.isCurrentQuorum(Set.of(serverId));
-    Vote lost = new Vote(Long.MIN_VALUE, candidateState.lostZxid(), candidateState.currentEpoch());
+    // currentEpoch may be from an older copy than the log.
+    long lostZxid = candidateState.lostZxid();
+    long logEpoch = lostZxid == Long.MAX_VALUE ? 0 : Zxid.epoch(lostZxid);
+    Vote lost =
+        new Vote(Long.MIN_VALUE, lostZxid, Math.max(logEpoch, candidateState.currentEpoch()));
     // A candidate that is behind even the remaining data has lost its log too. The start of an
-    // epoch
-    // is no transaction, so the candidate need not have that zxid.
+    // epoch is no transaction, so the candidate need not have that zxid.
     long keptZxid = Zxid.counter(candidateState.lastZxid()) == 0 ? 0 : candidateState.lastZxid();
     Vote kept = new Vote(Long.MIN_VALUE, keptZxid, candidateState.currentEpoch());
     return candidate.leader() != serverId
