@@ -2,6 +2,7 @@ package io.castellan.server.logs;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +48,16 @@ public interface RecordLog {
    *     Fragments#salvage salvaged}. A log that is not compacted never skips an offset
    */
   List<Entry> read(long offset, long endOffset, int maxBytes) throws IOException;
+
+  /**
+   * Reports that the leader's replica lacks records, which in a compacted log only its reader can
+   * tell. If another replica is in sync, this one hands over and fetches the log again.
+   *
+   * @return a future for whether the loss is final. Otherwise append nothing, and read again later
+   */
+  default CompletableFuture<Boolean> reportLoss(int leaderEpoch) {
+    return CompletableFuture.completedFuture(true);
+  }
 
   /** Returns the threads that may block on this log's disk. */
   Executor reader();

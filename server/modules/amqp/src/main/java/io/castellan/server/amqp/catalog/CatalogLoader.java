@@ -43,8 +43,10 @@ final class CatalogLoader {
    * The definitions, once the edits are appended to the log.
    *
    * @param edits what must be remembered of unreadable records
+   * @param newLosses the destroyed records that no earlier writer has noted
    */
-  record Loaded(Definitions definitions, LiveRecords live, List<Edit> edits) {}
+  record Loaded(
+      Definitions definitions, LiveRecords live, List<Edit> edits, List<LostRecords> newLosses) {}
 
   private final Definitions definitions = new Definitions();
   private final LiveRecords live = new LiveRecords();
@@ -54,6 +56,7 @@ final class CatalogLoader {
   private final Map<Definition.Key, Long> unreadable = new LinkedHashMap<>();
 
   private final List<LostRecords> destroyed = new ArrayList<>();
+  private final List<LostRecords> newLosses = new ArrayList<>();
 
   private @Nullable Definition last;
 
@@ -90,7 +93,7 @@ final class CatalogLoader {
     loader.verifyChecksum(end - 1);
     loader.forgetRecoveredQueues();
     loader.noteLosses();
-    return new Loaded(loader.definitions, loader.live, loader.edits);
+    return new Loaded(loader.definitions, loader.live, loader.edits, loader.newLosses);
   }
 
   private void replay(RecordLog.Entry entry) {
@@ -169,9 +172,6 @@ final class CatalogLoader {
         }
       }
     }
-    if (definitions.areLoginsLocked()) {
-      log.error("AMQP logins are locked because {}", LostRecords.LOCK_REASON);
-    }
   }
 
   private void onUnreadable(Definition.Key key, long offset) {
@@ -197,10 +197,7 @@ final class CatalogLoader {
   private void onDestroyed(LostRecords range) {
     if (apply(new Change.Put(range.toParameter()))) {
       apply(new Change.Put(LostRecords.LOCK));
-      log.error(
-          "Records of the AMQP definitions are lost. Check the disk firstOffset={} lastOffset={}",
-          range.firstOffset(),
-          range.lastOffset());
+      newLosses.add(range);
     }
   }
 

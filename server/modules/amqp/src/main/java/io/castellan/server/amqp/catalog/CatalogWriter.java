@@ -1,5 +1,6 @@
 package io.castellan.server.amqp.catalog;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.castellan.amqp.protocol.ReplyCode;
@@ -7,6 +8,7 @@ import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.ChangeRules.Edit;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.amqp.definition.LostRecords;
 import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.wire.Tagged;
@@ -137,7 +139,15 @@ final class CatalogWriter {
   private void load(int began, RecordLog.State state) {
     try {
       CatalogLoader.Loaded loaded = CatalogLoader.load(records, state);
-      unlessResigned(began, () -> recall(began, loaded));
+      // Invariant: no term begins without records that another replica may have, because its
+      // snapshot would delete them there too.
+      CompletableFuture<Boolean> usable =
+          loaded.newLosses().isEmpty()
+              ? completedFuture(true)
+              : records.reportLoss(state.leaderEpoch());
+      usable
+          .exceptionally(failure -> false)
+          .thenAccept(ok -> unlessResigned(began, ok ? () -> recall(began, loaded) : this::fail));
     } catch (IOException | RuntimeException e) {
       log.error(
           "Cannot read the AMQP definitions; will try again. Check the disk topic={} reason={}",
@@ -153,6 +163,15 @@ final class CatalogWriter {
   }
 
   private void begin(int began, CatalogLoader.Loaded loaded, Optional<List<Definition>> recalled) {
+    for (LostRecords range : loaded.newLosses()) {
+      log.error(
+          "Records of the AMQP definitions are lost. Check the disk firstOffset={} lastOffset={}",
+          range.firstOffset(),
+          range.lastOffset());
+    }
+    if (loaded.definitions().areLoginsLocked()) {
+      log.error("AMQP logins are locked because {}", LostRecords.LOCK_REASON);
+    }
     term =
         new WriterTerm(
             epoch,

@@ -297,7 +297,9 @@ public final class PartitionLogRecovery {
    */
   private void checkForGap(int index) {
     long next = nextBaseOffset(index);
+    // The topic's config may be unknown yet. The AMQP definitions have a checksum for their gaps.
     if (config.compact()
+        || (isSalvageable() && !LogCluster.isDense(topicPartition.topic()))
         || next <= Math.max(checkpoints.cleanerOffset, checkpoints.logStartOffset)) {
       return;
     }

@@ -30,6 +30,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -239,6 +240,14 @@ final class LocalRecordLog implements RecordLog {
 
   private static byte @Nullable [] copy(@Nullable ByteBuf bytes) {
     return bytes == null ? null : ByteBufUtil.getBytes(bytes);
+  }
+
+  @Override
+  public CompletableFuture<Boolean> reportLoss(int leaderEpoch) {
+    PartitionHandle handle = partitions.find(partition);
+    return handle == null
+        ? CompletableFuture.completedFuture(false)
+        : handle.reportLoss(leaderEpoch);
   }
 
   @Override

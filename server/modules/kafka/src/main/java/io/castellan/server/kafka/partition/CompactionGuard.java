@@ -79,6 +79,13 @@ final class CompactionGuard {
     if (!copiesForward()) {
       return true;
     }
+    if (log().config().compact()
+        && highWatermark != UNKNOWN
+        && log().view().latestLeaderEpoch() < leaderEpoch) {
+      // The leader may have lost its first segment. The writer of the AMQP definitions checks that
+      // before it appends.
+      return false;
+    }
     if (log().recoveryPoint() < log().logEndOffset()) {
       if (LogCluster.isDense(partition.topicPartition().topic())
           && log().view().floorIndex(offset) == 0) {

@@ -5,12 +5,17 @@ import io.castellan.server.storage.StorageException;
 import java.io.EOFException;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Looks for damage in a log of the AMQP server, and decides when to salvage it. Owned by the
  * partition's lane.
  */
 final class DamageChecker {
+  private static final Logger logger = LoggerFactory.getLogger(DamageChecker.class);
+
   /** How long the only in-sync replica waits for another, which may have the damaged records. */
   private static final long GRACE_MS = 20_000;
 
@@ -19,9 +24,12 @@ final class DamageChecker {
 
   private record Checked(long baseOffset, long atMs) {}
 
+  private record Handover(long endOffset, long appendedBytes) {}
+
   private final Partition partition;
   private final Map<Integer, Checked> byFollower = new HashMap<>();
   private long foundMs = NEVER;
+  private @Nullable Handover handover;
 
   DamageChecker(Partition partition) {
     this.partition = partition;
@@ -56,6 +64,35 @@ final class DamageChecker {
   }
 
   private void onDamage(long offset) {
+    if (!awaitsPeer()) {
+      partition.runMaintenance(log -> log.salvage(offset));
+    }
+  }
+
+  /** Handles a leader's loss at an unknown offset. Returns false if no other replica can help. */
+  boolean tryRefetch() {
+    Handover now = new Handover(partition.log().logEndOffset(), partition.appendedBytes());
+    // Invariant: if all replicas lack the records, each fetches the log only once. No leader
+    // appends meanwhile, so its end stays the same.
+    if (handover != null
+        && handover.endOffset == now.endOffset
+        && handover.appendedBytes < now.appendedBytes) {
+      return false;
+    } else if (awaitsPeer()) {
+      return true;
+    } else if (partition.role().isr().size() <= 1) {
+      return false;
+    }
+    handover = now;
+    logger.error(
+        "A log of the AMQP server lacks records; fetching it again from another replica. Check the disk directory={} copy={}",
+        partition.log().directory(),
+        partition.compactionGuard().keepCopy());
+    partition.dataLossHandler().onRecordsLost(0);
+    return true;
+  }
+
+  private boolean awaitsPeer() {
     PartitionRole role = partition.role();
     long nowMs = partition.lane().clock().monotonicMs();
     foundMs = Math.min(foundMs, nowMs);
@@ -63,9 +100,7 @@ final class DamageChecker {
     if (!alone) {
       foundMs = NEVER;
     }
-    if (!alone || nowMs - foundMs >= GRACE_MS) {
-      partition.runMaintenance(log -> log.salvage(offset));
-    }
+    return alone && nowMs - foundMs < GRACE_MS;
   }
 
   /** A follower cannot get past damage, and the leader sends its files without reading them. */

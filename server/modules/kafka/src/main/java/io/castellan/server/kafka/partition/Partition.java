@@ -978,6 +978,10 @@ public final class Partition {
     return damageChecker != null && damageChecker.check(offset);
   }
 
+  boolean tryRefetch() {
+    return damageChecker != null && damageChecker.tryRefetch();
+  }
+
   /** Handles a failed read by probing the disk and scheduling a repair. Thread-safe. */
   public void onReadFailure() {
     executor.execute(

@@ -18,6 +18,7 @@ import io.castellan.server.kafka.network.LaneTaskBatcher;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.ElectableLog;
+import io.castellan.server.logs.RecordLog;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import java.util.List;
@@ -186,6 +187,13 @@ public final class PartitionHandle implements FetchablePartition {
    */
   public boolean checkForDamage(long offset) {
     return partition.checkForDamage(offset);
+  }
+
+  /** See {@link RecordLog#reportLoss}. */
+  public CompletableFuture<Boolean> reportLoss(int leaderEpoch) {
+    return CompletableFuture.supplyAsync(
+        () -> role().isLeader() && role().leaderEpoch() == leaderEpoch && !partition.tryRefetch(),
+        partition.executor()::executeOnLaneThread);
   }
 
   /** Returns whether this replica has lost records that it may yet fetch again. */

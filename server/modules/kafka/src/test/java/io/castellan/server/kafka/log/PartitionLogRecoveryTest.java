@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
@@ -96,6 +97,24 @@ class PartitionLogRecoveryTest {
       assertEquals(
           policy.equals("compact") ? OptionalLong.empty() : OptionalLong.of(2),
           ReplicaDataLossMarkerFile.read(directory));
+    }
+  }
+
+  @Test
+  void gapInTheAmqpDefinitionsIsNoLossEvenWithoutTheirConfig() throws Exception {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      removeLastBatchOfFirstSegment(test);
+      test.log.closeWithoutFlush();
+
+      PartitionLogRecovery.open(
+          new TopicPartition("__amqp_definitions", 0),
+          test.directory,
+          test.config,
+          PartitionLogRecovery.CheckpointState.NONE,
+          PartitionLogRecovery.ProgressListener.NONE,
+          PartitionLogFixture.NOW);
+
+      assertEquals(OptionalLong.empty(), ReplicaDataLossMarkerFile.read(test.directory));
     }
   }
 

@@ -95,6 +95,24 @@ class DamagedReplicaTest {
     }
   }
 
+  @Test
+  void followerKeepsTheStartOfTheDefinitionsUntilANewLeaderAppends() throws Exception {
+    try (ReplicaTrio trio = new ReplicaTrio(root, "__amqp_definitions", CONFIG)) {
+      trio.put("a", "1");
+      trio.put("b", "2");
+      trio.replicate();
+      trio.get(2).stop();
+      startWithoutSegment(trio.get(2), 0);
+      trio.elect(2);
+      trio.replicate();
+      assertEquals(0, trio.get(0).view().logStartOffset());
+
+      trio.put("c", "3");
+      trio.replicate();
+      assertEquals(1, trio.get(0).view().logStartOffset());
+    }
+  }
+
   /** All have fsynced the key's old value, but replica 2 has replaced it with the new one. */
   private ReplicaTrio compacted() throws IOException {
     ReplicaTrio trio = new ReplicaTrio(root, "table", CONFIG);
