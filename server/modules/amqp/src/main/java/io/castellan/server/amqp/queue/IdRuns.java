@@ -45,6 +45,14 @@ final class IdRuns {
     size++;
   }
 
+  /** Appends all ids to another deque, and leaves this one empty. */
+  void moveTo(IdRuns other) {
+    other.runs.addAll(runs);
+    other.size += size;
+    runs.clear();
+    size = 0;
+  }
+
   long first() {
     return runs.getFirst().first;
   }

@@ -52,8 +52,6 @@ public final class QueueState {
    */
   private static final int MAX_REFUSED_DEAD_LETTERS = 1 << 20;
 
-  private static final long DEAD_LETTER_RETRY_MS = 1000;
-
   /**
    * Dead letters that have waited for longer than a failover takes count against any queue's
    * limits.
@@ -63,7 +61,7 @@ public final class QueueState {
   /** How many messages one call drops before the lane's other queues get their turn. */
   private static final int MAX_DROPS = 8192;
 
-  private static final int QUEUE_BYTES = 1500;
+  private static final int QUEUE_BYTES = 1600;
   private static final int HELD_BYTES = 96;
 
   /** What a queue needs of its owner. */
@@ -126,11 +124,12 @@ public final class QueueState {
 
   /**
    * The messages that wait to be forwarded, in the order of their deaths. Invariant: each dead
-   * letter of the backlog is either here, or with the owner until {@link #onForwarded} or {@link
-   * #onDeferred}.
+   * letter of the backlog is here, in {@link #retries}, or with the owner until {@link
+   * #onForwarded} or {@link #onDeferred}.
    */
   private final IdRuns deadLetters = new IdRuns();
 
+  private final DeadLetterRetries retries = new DeadLetterRetries(deadLetters);
   private final PriorityQueue<Due> delayed =
       new PriorityQueue<>(1, Comparator.comparingLong(Due::atMs).thenComparingLong(Due::id));
   private QueueSettings settings;
@@ -594,12 +593,12 @@ public final class QueueState {
     }
     long runningMs = nowMs - owner.downtimeMs(false);
     stalled = backlog.deadCount() > 0 && runningMs - deadLettersMovedMs >= STALLED_MS;
-    if (runningMs - deadLettersMovedMs >= DEAD_LETTER_RETRY_MS) {
+    if (runningMs - deadLettersMovedMs >= DeadLetterRetries.INTERVAL_MS) {
       maxDeadLetters = MAX_REFUSED_DEAD_LETTERS;
     }
     while (!delayed.isEmpty()
         && delayed.element().atMs <= nowMs
-        && deadLetters.size() < maxDeadLetters) {
+        && waitingDeadLetters() < maxDeadLetters) {
       deadLetters.add(delayed.remove().id);
     }
     hasMoreToDrop = !forwardsAll && dispatch(Math.min(nowMs, horizonMs()));
@@ -607,19 +606,27 @@ public final class QueueState {
     deadLettersMovedMs = backlog.deadCount() == 0 ? NEVER : Math.min(deadLettersMovedMs, runningMs);
     while (forwardsAll
         && backlog.readyCount() > 0
-        && deadLetters.size() < MAX_WAITING_DEAD_LETTERS) {
+        && waitingDeadLetters() < MAX_WAITING_DEAD_LETTERS) {
       Entry head = requireNonNull(head());
       backlog.take(head);
       deadLetters.add(head.id());
     }
+    retries.advance(nowMs);
     deadLettersPausedUntilMs = nowMs < deadLettersPausedUntilMs ? deadLettersPausedUntilMs : 0;
     while (!deadLetters.isEmpty() && deadLettersPausedUntilMs == 0 && owner.takesDeadLetter(this)) {
-      Entry message = backlog.get(deadLetters.removeFirst());
+      long next = deadLetters.removeFirst();
+      Entry message = backlog.get(next);
       if (message != null) {
         owner.forward(this, message);
+      } else {
+        retries.onRemoved(next);
       }
     }
-    waitsForDeadLetters = deadLetters.size() >= maxDeadLetters;
+    waitsForDeadLetters = waitingDeadLetters() >= maxDeadLetters;
+  }
+
+  private long waitingDeadLetters() {
+    return deadLetters.size() + retries.size();
   }
 
   /** Returns when auto-delete or {@code x-expires} ends the queue, unless it is used again. */
@@ -659,7 +666,7 @@ public final class QueueState {
         consumers.offer(consumer);
       } else if (!expired && !overflows) {
         break;
-      } else if (++drops > MAX_DROPS || deadLetters.size() >= maxDeadLetters) {
+      } else if (++drops > MAX_DROPS || waitingDeadLetters() >= maxDeadLetters) {
         return true;
       } else {
         drop(head, expired ? DeathReason.EXPIRED : DeathReason.MAXLEN);
@@ -706,11 +713,17 @@ public final class QueueState {
   /** Ends {@link Owner#forward}. A dead letter that must be sent again waits a little. */
   public void onForwarded(long messageId, boolean again, long nowMs) {
     Entry message = backlog.get(messageId);
-    maxDeadLetters = again ? MAX_REFUSED_DEAD_LETTERS : MAX_WAITING_DEAD_LETTERS;
+    maxDeadLetters =
+        again || retries.size() > 0 ? MAX_REFUSED_DEAD_LETTERS : MAX_WAITING_DEAD_LETTERS;
     if (message != null && again) {
-      deadLetters.add(messageId);
-      deadLettersPausedUntilMs = nowMs + DEAD_LETTER_RETRY_MS;
-    } else if (message != null) {
+      if (!retries.isProbe(messageId)) {
+        deadLettersPausedUntilMs = nowMs + DeadLetterRetries.INTERVAL_MS;
+      }
+      retries.onRefused(messageId, nowMs);
+      return;
+    }
+    retries.onRemoved(messageId);
+    if (message != null) {
       deadLettersMovedMs = NEVER;
       remove(message);
     }
@@ -727,7 +740,7 @@ public final class QueueState {
     for (int i = messages.size() - 1; i >= 0; i--) {
       deadLetters.addFirst(messages.get(i).id());
     }
-    deadLettersPausedUntilMs = nowMs + DEAD_LETTER_RETRY_MS;
+    deadLettersPausedUntilMs = nowMs + DeadLetterRetries.INTERVAL_MS;
   }
 
   private void remove(Entry message) {
@@ -787,7 +800,7 @@ public final class QueueState {
     if (isStopped() || pausedUntilMs != 0) {
       return isStopped() ? NEVER : Math.max(pausedUntilMs, claimsDueMs);
     }
-    long deadlineMs = deadLettersPausedUntilMs == 0 ? NEVER : deadLettersPausedUntilMs;
+    long deadlineMs = deadLettersPausedUntilMs == 0 ? retries.dueMs() : deadLettersPausedUntilMs;
     if (!stalled && deadLettersMovedMs != NEVER) {
       deadlineMs = Math.min(deadlineMs, deadLettersMovedMs + owner.downtimeMs(false) + STALLED_MS);
     }
@@ -799,7 +812,9 @@ public final class QueueState {
       deadlineMs = Math.min(deadlineMs, delayed.isEmpty() ? NEVER : delayed.element().atMs);
     } else if (maxDeadLetters == MAX_WAITING_DEAD_LETTERS && deadLettersMovedMs != NEVER) {
       deadlineMs =
-          Math.min(deadlineMs, deadLettersMovedMs + owner.downtimeMs(false) + DEAD_LETTER_RETRY_MS);
+          Math.min(
+              deadlineMs,
+              deadLettersMovedMs + owner.downtimeMs(false) + DeadLetterRetries.INTERVAL_MS);
     }
     return deadlineMs;
   }
@@ -810,6 +825,7 @@ public final class QueueState {
         + backlog.ownerHeapBytes()
         + (long) HELD_BYTES * (held.size() + 2L * consumers.size())
         + deadLetters.heapBytes()
+        + retries.heapBytes()
         + 40L * delayed.size();
   }
 

@@ -17,9 +17,11 @@ import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -186,6 +188,53 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
     nowMs = 1;
     consume(1, 0, 0);
     expect("9999 to 1");
+  }
+
+  /** Answers each offer of a dead letter for some time, and returns their numbers. */
+  private List<Long> offersWithin(long durationMs, LongPredicate refused) {
+    List<Long> offers = new ArrayList<>();
+    for (long endMs = nowMs + durationMs; !transcript.isEmpty() || queue.deadlineMs() <= endMs; ) {
+      if (transcript.isEmpty()) {
+        nowMs = queue.deadlineMs();
+      } else {
+        long number = Long.parseLong(transcript.remove(0).replace(" expired", ""));
+        offers.add(number);
+        queue.onForwarded(requireNonNull(ids.get(number)), refused.test(number), nowMs);
+      }
+      queue.advance(nowMs);
+    }
+    return offers;
+  }
+
+  private List<Long> refuseDeadLetters(int count) {
+    queue = queue(QueueType.QUORUM, Map.of("x-dead-letter-exchange", FieldValue.of("x")));
+    IntStream.range(0, count).forEach(number -> publishOne(number, 0, 0));
+    return offersWithin(0, number -> true);
+  }
+
+  @Test
+  void stuckDeadLettersCostOneOfferASecondAndLeaveInOrder() {
+    List<Long> all = refuseDeadLetters(500);
+    assertEquals(Collections.nCopies(60, 0L), offersWithin(60_000, number -> true));
+    assertEquals(all, offersWithin(1000, number -> false));
+    assertEquals(0, backlog.count());
+  }
+
+  @Test
+  void aStuckDeadLetterHoldsUpNoNewOneAndARefusedOneForThreeMinutes() {
+    refuseDeadLetters(500);
+    offersWithin(5000, number -> true);
+    publishOne(500, 0, 0);
+    assertEquals(List.of(500L), offersWithin(0, number -> false));
+    offersWithin(180_000, number -> number == 0);
+    assertEquals(1, backlog.count());
+  }
+
+  @Test
+  void aLateAckOfTheFirstRefusedDeadLetterStrandsNoOther() {
+    refuseDeadLetters(3);
+    settle(0, Outcome.ACK);
+    assertEquals(List.of(1L, 2L), offersWithin(1000, number -> false));
   }
 
   @Test
