@@ -69,6 +69,7 @@ final class DeadLetterRouter {
         death == null
             // As in RabbitMQ's plug-in, the negated delay keeps it from waiting again.
             ? message
+                .afterDelay()
                 .withOwnTtl()
                 .withHeader("x-delay", FieldValue.of(-ExchangeRouter.delayMs(message)))
             : death.deadLetter(

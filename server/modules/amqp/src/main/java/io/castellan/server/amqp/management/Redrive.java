@@ -143,7 +143,8 @@ final class Redrive {
         deadLetter.persistent(),
         deadLetter.priority(),
         deadLetter.ttlMs(),
-        deadLetter.hasDied());
+        deadLetter.hasDied(),
+        false);
   }
 
   private boolean mayPublish(Exchange exchange, String key) {

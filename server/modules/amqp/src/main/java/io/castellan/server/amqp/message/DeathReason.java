@@ -60,7 +60,8 @@ public enum DeathReason {
         message.persistent(),
         message.priority(),
         Message.NO_TTL,
-        true);
+        true,
+        false);
   }
 
   private FieldTable first(Message message, String queue, long nowMs) {

@@ -10,6 +10,7 @@ import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.wire.RecordCodec;
+import io.castellan.server.amqp.wire.Tagged;
 import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import java.util.List;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param ttlMs from the property {@code expiration}, or {@link #NO_TTL}
  * @param hasDied whether its {@code x-death} header is the server's. A publisher's is delivered,
  *     but as in RabbitMQ 4 it is neither continued nor searched for cycles
+ * @param wasDelayed whether a delayed-message exchange has just released it. This is not stored
  */
 public record Message(
     String exchange,
@@ -35,7 +37,8 @@ public record Message(
     boolean persistent,
     int priority,
     long ttlMs,
-    boolean hasDied) {
+    boolean hasDied,
+    @Tagged(1) boolean wasDelayed) {
   public static final long NO_TTL = Long.MAX_VALUE;
 
   /** Each of them is routed on the publisher's event loop. */
@@ -57,7 +60,17 @@ public record Message(
       boolean persistent,
       int priority,
       long ttlMs) {
-    this(exchange, routingKey, otherKeys, properties, body, persistent, priority, ttlMs, false);
+    this(
+        exchange,
+        routingKey,
+        otherKeys,
+        properties,
+        body,
+        persistent,
+        priority,
+        ttlMs,
+        false,
+        false);
   }
 
   /**
@@ -143,18 +156,59 @@ public record Message(
   public Message withProperties(BasicProperties newProperties) {
     byte[] changed = newProperties.toBytes();
     return new Message(
-        exchange, routingKey, otherKeys, changed, body, persistent, priority, ttlMs, hasDied);
+        exchange,
+        routingKey,
+        otherKeys,
+        changed,
+        body,
+        persistent,
+        priority,
+        ttlMs,
+        hasDied,
+        wasDelayed);
   }
 
   public Message withTtl(long newTtlMs) {
     return new Message(
-        exchange, routingKey, otherKeys, properties, body, persistent, priority, newTtlMs, hasDied);
+        exchange,
+        routingKey,
+        otherKeys,
+        properties,
+        body,
+        persistent,
+        priority,
+        newTtlMs,
+        hasDied,
+        wasDelayed);
   }
 
   /** Returns the message with its {@code x-death} header, if any, taken as the server's. */
   public Message withHistory() {
     return new Message(
-        exchange, routingKey, otherKeys, properties, body, persistent, priority, ttlMs, true);
+        exchange,
+        routingKey,
+        otherKeys,
+        properties,
+        body,
+        persistent,
+        priority,
+        ttlMs,
+        true,
+        wasDelayed);
+  }
+
+  public Message afterDelay() {
+    return new Message(
+        exchange,
+        routingKey,
+        otherKeys,
+        properties,
+        body,
+        persistent,
+        priority,
+        ttlMs,
+        hasDied,
+        true);
   }
 
   /** Returns the message with the TTL of its own {@code expiration}. */
@@ -203,6 +257,7 @@ public record Message(
         (flags & PERSISTENT) != 0,
         priority,
         ttlMs,
-        (flags & HAS_DIED) != 0);
+        (flags & HAS_DIED) != 0,
+        false);
   }
 }

@@ -3,7 +3,6 @@ package io.castellan.server.amqp.queue;
 import static io.castellan.server.amqp.queue.MessageIndex.NEVER;
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
@@ -293,13 +292,9 @@ public final class QueueState {
     return stalled && !isForwarded(message);
   }
 
-  /** Returns whether it is a dead letter, or has waited in an exchange, which negates its delay. */
+  /** Headers cannot tell this, because a consumer may publish a message again with all of them. */
   private static boolean isForwarded(Message message) {
-    if (message.hasDied()) {
-      return true;
-    }
-    FieldValue delay = message.headers().get("x-delay");
-    return delay != null && delay.value() instanceof Number ms && ms.longValue() < 0;
+    return message.hasDied() || message.wasDelayed();
   }
 
   private boolean exceedsLimit(long more, long moreBytes) {

@@ -3,6 +3,7 @@ package io.castellan.server.amqp.broker;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.castellan.server.amqp.MemoryCluster;
@@ -116,6 +117,37 @@ class DeadLetterRouterTest {
       assertEquals(100_000 + i, channel.basicGet("dead", true).getBody().length);
     }
     assertEquals(0, channel.messageCount("q"));
+  }
+
+  @Test
+  void aStalledQueueTakesADelayedMessageButNoPublishThatLooksLikeOne() throws Exception {
+    ShardId stalled = declare("dead", Map.of("x-queue-type", "quorum"));
+    declare(
+        "q",
+        Map.of(
+            "x-max-length", 1, "x-dead-letter-exchange", "", "x-dead-letter-routing-key", "dead"));
+    channel.exchangeDeclare(
+        "later", "x-delayed-message", true, false, Map.of("x-delayed-type", "fanout"));
+    channel.queueBind("q", "later", "");
+    cluster.log(stalled.topic(), stalled.partition()).hold();
+    channel.confirmSelect();
+    Await.strictly(
+        "the queue refuses a publish",
+        () -> {
+          cluster.skip(500); // A longer step would count as a pause.
+          return !publishDelayed(-5);
+        });
+    channel.queuePurge("q");
+
+    publishDelayed(5);
+    awaitCount("q", 1);
+    cluster.log(stalled.topic(), stalled.partition()).release();
+  }
+
+  private boolean publishDelayed(int delayMs) throws Exception {
+    var properties = new AMQP.BasicProperties.Builder().headers(Map.of("x-delay", delayMs)).build();
+    channel.basicPublish("later", "", properties, new byte[1]);
+    return channel.waitForConfirms();
   }
 
   @Test

@@ -356,8 +356,8 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
     queue.advance(queue.deadlineMs());
     assertTrue(queue.rejects(message));
     assertFalse(queue.rejects(DeathReason.EXPIRED.deadLetter(message, "other", "", null, 0)));
-    assertTrue(queue.rejects(message.withHeader("x-delay", FieldValue.of(0))));
-    assertFalse(queue.rejects(message.withHeader("x-delay", FieldValue.of(-5))));
+    assertTrue(queue.rejects(message.withHeader("x-delay", FieldValue.of(-5))));
+    assertFalse(queue.rejects(message.afterDelay()));
   }
 
   @Test
