@@ -2,6 +2,7 @@ package io.castellan.server.amqp.shard;
 
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
+import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
@@ -180,6 +181,11 @@ final class DeadLetterWindow {
           }
           resume();
         };
+    // Invariant: a leader that was replaced during a pause releases no delayed message again. Those
+    // have no death to commit, so an empty block proves that this node still leads.
+    if (settings.type() == QueueType.DELAY) {
+      committer.writer().begin();
+    }
     // The message leaves only once its death is committed. Otherwise a failover could make it ready
     // again in its queue while the dead letter exchange has it too.
     Message[] read = new Message[1];

@@ -144,6 +144,28 @@ class DeadLetterRouterTest {
     cluster.log(stalled.topic(), stalled.partition()).release();
   }
 
+  @Test
+  void aLeaderThatCannotCommitReleasesNoDelayedMessage() throws Exception {
+    AmqpBroker broker = cluster.server(0).broker();
+    channel.queueDeclare("q", false, false, false, Map.of());
+    channel.exchangeDeclare(
+        "later", "x-delayed-message", true, false, Map.of("x-delayed-type", "fanout"));
+    channel.queueBind("q", "later", "");
+    channel.confirmSelect();
+    publishDelayed(20_000);
+    ShardId shard =
+        requireNonNull(broker.definitions().queue("/", Queue.delayName("later"))).shard();
+    var log = cluster.log(shard.topic(), shard.partition());
+    int records = log.records().size();
+    log.hold();
+    cluster.skip(20_000);
+
+    Await.strictly("the leader appends", () -> log.records().size() > records);
+    assertEquals(0, channel.messageCount("q"));
+    log.release();
+    awaitCount("q", 1);
+  }
+
   private boolean publishDelayed(int delayMs) throws Exception {
     var properties = new AMQP.BasicProperties.Builder().headers(Map.of("x-delay", delayMs)).build();
     channel.basicPublish("later", "", properties, new byte[1]);
