@@ -94,6 +94,10 @@ final class FateClient {
         channel.basicReject(tag, false);
         channel.queueDelete(queue);
       }
+      case REJECT_ALL_THEN_DELETE -> {
+        channel.basicNack(0, true, false);
+        channel.queueDelete(queue);
+      }
       case EXPIRE -> expire(queue);
     }
     model.apply(step);
@@ -109,10 +113,14 @@ final class FateClient {
 
   private static boolean publish(Channel channel, FateStep step) throws Exception {
     String expiration = Objects.toString(step.arguments().get("expiration"), null);
+    Map<String, Object> headers =
+        step.arguments().get("padding") instanceof Integer bytes
+            ? Map.of("padding", new byte[bytes])
+            : null;
     channel.basicPublish(
         "",
         step.queue(),
-        Messages.properties().deliveryMode(2).expiration(expiration).build(),
+        Messages.properties().deliveryMode(2).expiration(expiration).headers(headers).build(),
         Messages.bytes(step.message()));
     boolean confirmed = channel.waitForConfirms(AmqpNode.TIMEOUT_MS);
     if (step.number("expiration") <= FateStep.BRIEF_MS) {

@@ -81,8 +81,10 @@ final class FateModel {
       }
       case ACK -> settle(step);
       case REJECT -> kill(queue(name), settle(step), true);
-      case REJECT_THEN_DELETE -> {
-        kill(queue(name), settle(step), true);
+      case REJECT_THEN_DELETE, REJECT_ALL_THEN_DELETE -> {
+        var rejected =
+            step.message().isEmpty() ? queue(name).unacked.values() : List.of(settle(step));
+        rejected.forEach(message -> kill(queue(name), message, true));
         boolean certain = forwardDeadLetters(name, true);
         queues.remove(name);
         return certain;

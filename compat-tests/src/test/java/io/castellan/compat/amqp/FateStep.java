@@ -7,7 +7,8 @@ import java.util.Map;
  * One step of {@link MessageFateTest}.
  *
  * @param message the message that it publishes, gets or settles, or ""
- * @param arguments those of a declaration, or a publish's {@code expiration}
+ * @param arguments those of a declaration, or a publish's {@code expiration} and the bytes of
+ *     {@code padding} in its headers
  */
 record FateStep(Kind kind, String queue, String message, Map<String, Object> arguments) {
   /** A TTL of at most this passes before the next step. Any other outlasts the test. */
@@ -32,6 +33,8 @@ record FateStep(Kind kind, String queue, String message, Map<String, Object> arg
     DELETE,
     /** Deletes the queue without waiting for the dead letter of the message that it rejects. */
     REJECT_THEN_DELETE,
+    /** Does the same with all unacknowledged messages. */
+    REJECT_ALL_THEN_DELETE,
     /** Lets the queue expire, by a policy. */
     EXPIRE
   }

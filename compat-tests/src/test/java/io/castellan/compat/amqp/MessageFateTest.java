@@ -2,11 +2,17 @@ package io.castellan.compat.amqp;
 
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
+import io.castellan.compat.amqp.FateStep.Kind;
 import io.castellan.compat.harness.Recordings;
 import io.castellan.testing.CompatibilityMatrix;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -37,5 +43,30 @@ class MessageFateTest {
             : rabbit.call();
     assertIterableEquals(
         expected, FateClient.run(Product.CASTELLAN, steps), () -> String.join("\n", expected));
+  }
+
+  /**
+   * A few dead letters leave before a deletion takes effect, but several megabytes do not. RabbitMQ
+   * orders rejections and a deletion only in a classic queue.
+   */
+  @Test
+  void aBurstOfDeadLettersOutlivesItsQueue() throws Exception {
+    List<FateStep> steps = new ArrayList<>();
+    for (Kind kind : List.of(Kind.DECLARE, Kind.DECLARE_TRANSIENT, Kind.DECLARE_EXCLUSIVE)) {
+      Map<String, Object> arguments =
+          Map.of(
+              "x-dead-letter-exchange", FateStep.DEAD_LETTERS, "x-dead-letter-routing-key", "none");
+      steps.add(new FateStep(kind, "q", "", new TreeMap<>(arguments)));
+      for (int i = 0; i < 40; i++) {
+        String message = String.format(Locale.ROOT, "m%03d", steps.size());
+        steps.add(new FateStep(Kind.PUBLISH, "q", message, Map.of("padding", 120_000)));
+        steps.add(new FateStep(Kind.GET, "q", message));
+      }
+      steps.add(new FateStep(Kind.REJECT_ALL_THEN_DELETE, "q", ""));
+    }
+    assertIterableEquals(
+        Recordings.lines(
+            "rabbitmq/message-fates-burst-4.2.5", () -> FateClient.run(Product.RABBITMQ, steps)),
+        FateClient.run(Product.CASTELLAN, steps));
   }
 }
