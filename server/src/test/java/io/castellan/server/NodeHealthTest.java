@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -99,7 +100,7 @@ class NodeHealthTest {
               .canStop()
               .thenApply(verdict -> verdict.isSafe() && !peers.liveBrokers().contains(4));
       // Sleep until the peer has responded, which is long before the quorum does.
-      Thread.sleep(600);
+      TimeUnit.MILLISECONDS.sleep(600);
       cluster.stop(4);
 
       assertFalse(isOutdated.get());
