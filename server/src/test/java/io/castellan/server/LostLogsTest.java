@@ -498,6 +498,27 @@ class LostLogsTest {
     }
   }
 
+  @Test
+  @RealTimers
+  void anOlderIsrWillDoAfterARunWithoutWrites() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
+      var configs = startPair(cluster, "raft");
+      cluster.stop(2);
+      cluster.start(2);
+      awaitIsr(cluster, 2, 2);
+      copy(cluster.logDir(1), directory.resolve("backup"));
+      cluster.kill(3);
+      awaitIsr(cluster, 1, 1);
+      cluster.stop(2);
+      cluster.stop(1);
+      configs.get(0).put("log.dirs", directory.resolve("backup").toString());
+
+      cluster.start(1, 2, 3);
+
+      assertEquals(List.of("a"), values(cluster, 1));
+    }
+  }
+
   private static void awaitIsr(KraftTestCluster cluster, int brokers, int size) throws Exception {
     try (Admin admin = cluster.admin()) {
       Await.strictly(

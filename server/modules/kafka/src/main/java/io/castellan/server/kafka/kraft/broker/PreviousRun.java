@@ -10,6 +10,7 @@ import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.MetadataReplay;
 import io.castellan.server.kafka.log.dir.DirectoryState;
 import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.membership.core.StartDecision.Directory;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -70,6 +71,22 @@ public final class PreviousRun {
         withStraggler.add(topic.id());
       }
     }
+    // A peer has missed nothing in an idle run. The StartGuard deals with metadata from before it.
+    if (!withStraggler.isEmpty() && wasIdle()) {
+      withStraggler.clear();
+    }
+  }
+
+  private boolean wasIdle() {
+    List<Directory> dated =
+        settings.directoryIds().keySet().stream()
+            .map(path -> new DirectoryState(path).facts("", true))
+            .filter(directory -> directory.run().number() >= 0)
+            .toList();
+    return !seenByApache
+        && !dated.isEmpty()
+        && dated.stream()
+            .allMatch(own -> own.run().number() == seenEpoch && own.written() < seenEpoch);
   }
 
   /**
