@@ -123,7 +123,7 @@ final class CompactionGuard {
       log().roll(nowMs);
     }
     log().flush();
-    partition.dataLossHandler().onReplacementsFlushed();
+    partition.dataLossHandler().endRepair();
     neededOffset = NONE;
     return true;
   }
@@ -184,6 +184,12 @@ final class CompactionGuard {
     neededOffset = NONE;
     refetchDue = true;
     partition.dataLossHandler().onRecordsLost(0);
+  }
+
+  /** Ends a repair, because a leader has no replica to fetch from. */
+  void onLeading() {
+    refetchDue = false;
+    partition.dataLossHandler().endRepair();
   }
 
   /** Returns whether the log has yet to be truncated for a {@link #refetch}. */

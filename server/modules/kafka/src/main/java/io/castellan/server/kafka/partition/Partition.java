@@ -551,6 +551,7 @@ public final class Partition {
   private void makeLeader(LeaderAndIsrPartitionState partitionState) {
     long epochStartOffset = partitionLog.becomeLeader(partitionState.leaderEpoch());
     stopFollowing();
+    compactionGuard().onLeading();
     maxIsrLogStartOffset = Long.MAX_VALUE;
     if (partitionState.replicas().size() == 1) {
       stopLeading();

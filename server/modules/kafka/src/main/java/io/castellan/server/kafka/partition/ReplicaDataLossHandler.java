@@ -287,7 +287,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
     partition.storage().refreshCheckpoints(partition.topicPartition(), () -> {}, () -> {});
   }
 
-  void onReplacementsFlushed() {
+  void endRepair() {
     if (awaitsReplacements && !isPending()) {
       ReplicaDataLossMarkerFile.delete(partition.log().directory());
       awaitsReplacements = false;

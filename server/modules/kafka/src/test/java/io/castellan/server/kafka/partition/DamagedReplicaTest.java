@@ -2,6 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.kafka.partition.ReplicaTrio.Replica;
@@ -92,6 +93,19 @@ class DamagedReplicaTest {
 
       assertFalse(damaged.handle().isIncomplete());
       assertEquals("new", trio.leader().table().get("key"));
+    }
+  }
+
+  @Test
+  void replicaThatIsElectedDuringItsRepairNoLongerCountsAsLost() throws Exception {
+    try (ReplicaTrio trio = compacted()) {
+      Replica damaged = truncateAtDamage(trio);
+      Path marker = damaged.directory().resolve("castellan.lost");
+      assertTrue(Files.exists(marker));
+
+      trio.elect(2);
+
+      assertFalse(Files.exists(marker));
     }
   }
 
