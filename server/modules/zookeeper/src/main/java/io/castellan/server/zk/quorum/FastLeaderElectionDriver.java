@@ -104,7 +104,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
         config.quorumConfig().quorumVerifier(),
         electionZxid.getAsLong(),
         storage.currentEpoch(),
-        lost == null ? 0 : lost.maxZxid(),
+        lost == null ? 0 : lost.bound(storage.currentEpoch()),
         quorumConfig.isObserver(),
         quorumConfig.configText());
   }

@@ -54,6 +54,13 @@ public final class TxnLogWitness {
       long keptZxid,
       String acceptCommand,
       @Nullable StorageException gap) {
+    /** Returns the highest zxid that the log may have had. The epoch may be from an older copy. */
+    public long bound(long currentEpoch) {
+      return maxZxid != Long.MAX_VALUE
+          ? maxZxid
+          : Zxid.last(Math.max(currentEpoch, Zxid.epoch(loggedZxid)));
+    }
+
     String text() {
       return gap != null
           ? String.valueOf(gap.getMessage())

@@ -41,6 +41,14 @@ class TxnLogWitnessTest {
    * only with all that its dataDir's moment had.
    */
   @Test
+  void anOpenLogMayHaveReachedTheEndOfItsEpochWhateverTheEpochFileSays() {
+    var lost = new TxnLogWitness.LostLog(0x300000005L, Long.MAX_VALUE, 0x100000002L, "", null);
+
+    assertEquals(0x3ffffffffL, lost.bound(1));
+    assertEquals(0x4ffffffffL, lost.bound(4));
+  }
+
+  @Test
   void refusesOnlyWhatWouldLoseTransactions() throws IOException {
     int refused = 0;
     for (int seed = 0; seed < 6; seed++) {
