@@ -128,7 +128,7 @@ class QueueCountsTest {
     channel.waitForConfirmsOrDie(60_000);
     Await.eventually(() -> assertEquals(List.of(1L), get("exchanges", "messages_delayed")));
     assertEquals(List.of(1L), get("exchanges/%2F/later", "messages_delayed"));
-    assertEquals(0, metric("rabbitmq_queue_messages"));
+    Await.eventually(() -> assertEquals(0, metric("rabbitmq_queue_messages")));
   }
 
   @Test
