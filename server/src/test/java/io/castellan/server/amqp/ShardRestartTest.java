@@ -13,6 +13,7 @@ import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.health.HealthSource;
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.logs.RecordLog;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
@@ -121,7 +122,14 @@ class ShardRestartTest {
     for (byte[] bad :
         List.of(flipped, Arrays.copyOf(intact, intact.length - 8), new byte[0], old)) {
       Files.write(snapshot(0), bad);
-      assertTrue(startReadsBacklog(0, disk));
+      try (var log = new LoggerCapture("io.castellan.server.amqp.shard.ShardSnapshotter")) {
+        assertTrue(startReadsBacklog(0, disk));
+        String said = log.lines().toString();
+        assertEquals(
+            Arrays.mismatch(bad, intact) == bad.length,
+            said.contains("castellan.queues is truncated"),
+            said);
+      }
       assertEquals(published, count());
       cluster.stopApp(0);
     }

@@ -16,6 +16,7 @@ import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -122,6 +123,8 @@ final class ReplicaSnapshotFile implements ReplicaSnapshots {
         }
         sink.accept(part);
       }
+    } catch (EOFException e) {
+      throw new IOException(NAME + " is truncated", e);
     } catch (StorageException e) {
       throw new IOException(e.getMessage(), e);
     }
