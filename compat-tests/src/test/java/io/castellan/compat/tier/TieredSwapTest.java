@@ -55,6 +55,9 @@ class TieredSwapTest {
                   TierConfig.directory(root),
                   List.of(
                       "rsm.config.chunk.size=262144",
+                      // Apache drops a slower remote read, and starts over at the next fetch.
+                      // On a busy machine, decrypting a segment takes more than its default 500 ms.
+                      "remote.fetch.max.wait.ms=20000",
                       "remote.log.storage.manager.class.path="
                           + ApacheRelease.AIVEN_1_0_0.classPath())))
           .add(Roles.BROKER, 1, 2)
