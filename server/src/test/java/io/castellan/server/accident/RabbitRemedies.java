@@ -24,7 +24,7 @@ final class RabbitRemedies {
 
   private final Site site;
 
-  /** The log repeats its advice, but an operator takes it once. */
+  /** The log repeats its advice, also when it is half done, but an operator takes it once. */
   private final Set<String> followed = new HashSet<>();
 
   RabbitRemedies(Site site) {
@@ -40,7 +40,7 @@ final class RabbitRemedies {
     Matcher commands = COMMANDS.matcher(problem);
     String target = commands.find() ? commands.group(2) : "";
     for (Machine node : site.withRole(RabbitLayout.ROLE)) {
-      if (RabbitLayout.name(node).equals(target) && followed.add(commands.group())) {
+      if (RabbitLayout.name(node).equals(target) && followed.add(target)) {
         for (String command : commands.group(1).split("; ", -1)) {
           run(node, command.substring("rabbitmqctl ".length()));
         }
