@@ -271,7 +271,8 @@ final class EmbeddedStore implements NodeStore {
     }
     caller = member;
     long nowMs = Clock.SYSTEM.monotonicMs();
-    if (phase == Phase.MEMBER && !tentative && nowMs >= nextWarningMs) {
+    // A member has no ensemble while it stops, or while it forgets a node offline.
+    if (running != null && phase == Phase.MEMBER && !tentative && nowMs >= nextWarningMs) {
       nextWarningMs = nowMs + WARNING_INTERVAL_MS;
       log.warn(
           "{} counts this node as a member, but this one runs another cluster. If its disk is not mounted or RABBITMQ_MNESIA_DIR is wrong, stop the node and correct that. If it has left on purpose, run rabbitmqctl forget_cluster_node there. To return without what it has stored since, stop the node, move {} to {}.old, and start it",

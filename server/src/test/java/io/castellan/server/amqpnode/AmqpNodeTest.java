@@ -21,6 +21,7 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BrokerService;
 import io.castellan.server.service.ZooKeeperService;
@@ -93,6 +94,26 @@ class AmqpNodeTest {
 
     a.variables.put("RABBITMQ_NODENAME", "renamed@127.0.0.1");
     assertStartFails(a, "has the data of a@127.0.0.1");
+  }
+
+  @Test
+  @Tag("slow")
+  void isNotToldToMoveItsDataAwayWhileItStops() throws Exception {
+    TestNode a = node("a").start();
+    String cluster = a.get("status").required("cluster_id").asText();
+    NodeStore stopped = a.store();
+    a.close();
+    try (var log = new LoggerCapture(EmbeddedStore.class)) {
+      // The port for the roll call closes after the store.
+      stopped.onExpected("b@127.0.0.1", cluster);
+      a.start().store().onExpected("c@127.0.0.1", "another");
+      assertEquals(
+          List.of(true),
+          log.lines().stream()
+              .filter(line -> line.contains("runs another cluster"))
+              .map(line -> line.contains("c@127.0.0.1"))
+              .toList());
+    }
   }
 
   @Test

@@ -74,6 +74,10 @@ final class TestNode implements AutoCloseable {
     return AmqpConfig.load(variables);
   }
 
+  NodeStore store() {
+    return requireNonNull(node).store();
+  }
+
   HealthSource health() {
     return requireNonNull(requireNonNull(node).health());
   }
