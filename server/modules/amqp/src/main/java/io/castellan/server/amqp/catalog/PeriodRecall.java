@@ -48,7 +48,7 @@ final class PeriodRecall {
   static CompletableFuture<Optional<List<Definition>>> run(
       Definitions logged, PeerLinks peers, Lane lane) {
     long period = CatalogMark.PERIOD.in(logged);
-    // An older member shows that its release has written since, and has passed over the mark.
+    // An older member shows that its release has written since, and has ignored the mark.
     if (period == CatalogMark.NONE || logged.level() < FormatLevel.SNAPSHOTS) {
       return completedFuture(Optional.of(List.of()));
     }

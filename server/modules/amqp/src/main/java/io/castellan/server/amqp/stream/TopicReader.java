@@ -272,7 +272,7 @@ final class TopicReader implements AutoCloseable {
     }
   }
 
-  /** Fails the fetches that wait if a partition is new or has moved. They are then made anew. */
+  /** Fails the fetches that wait if a partition is new or has moved. They are then retried. */
   private void followLeaders(String currentId) {
     List<Integer> current =
         broker.cluster().partitions(topic).stream().map(Placement::leader).toList();
