@@ -1,7 +1,7 @@
-@import io.castellan.server.console.common.ConsoleException
+@import io.castellan.server.ops.OperationException
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
-@param ConsoleException failure
+@param OperationException failure
 !{String title = switch (failure.status()) {
   case 401 -> "Not logged in";
   case 403 -> "Not allowed";

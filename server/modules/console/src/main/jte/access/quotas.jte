@@ -1,5 +1,5 @@
 @import io.castellan.server.console.access.ClientQuotas
-@import io.castellan.server.console.web.ApiJson
+@import io.castellan.server.ops.ApiJson
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param ClientQuotas.QuotaSearch input

@@ -1,7 +1,7 @@
 <%-- The bindings of a queue or an exchange, and a form for a new one, which the caller gives its two ends. --%>
 @import gg.jte.Content
 @import io.castellan.server.console.amqp.Binding
-@import io.castellan.server.console.common.ListPage
+@import io.castellan.server.console.web.ListPage
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param ListPage<Binding> bindings

@@ -1,6 +1,6 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.amqp.ConnectionPageRoutes
-@import io.castellan.server.console.common.ListPage
+@import io.castellan.server.console.web.ListPage
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param ListPage<ConnectionPageRoutes.Channel> channels

@@ -1,6 +1,6 @@
 <%-- The history of the cluster, a queue or an exchange. By default RabbitMQ keeps a day only for the cluster. --%>
 @import java.util.List
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param String vhost = null

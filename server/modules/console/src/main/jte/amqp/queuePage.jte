@@ -1,8 +1,8 @@
 <%-- The heading and the tabs that the pages of one queue share. --%>
 @import gg.jte.Content
 @import io.castellan.server.console.amqp.QueueSummary
-@import io.castellan.server.console.common.AmqpName
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.AmqpName
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param QueueSummary queue

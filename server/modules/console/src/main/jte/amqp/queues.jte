@@ -1,7 +1,7 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.amqp.QueueList
 @import io.castellan.server.console.amqp.QueueList.SortKey
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param QueueList.Search input

@@ -1,6 +1,6 @@
 @import io.castellan.server.console.amqp.AdminRoutes
 @import io.castellan.server.console.amqp.UserPageRoutes
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param AdminRoutes.Search input

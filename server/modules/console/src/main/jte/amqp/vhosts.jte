@@ -1,6 +1,6 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.amqp.AdminRoutes
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param AdminRoutes.Search input

@@ -1,6 +1,6 @@
 @import io.castellan.server.console.brokers.BrokerConfigEditor
 @import io.castellan.server.console.brokers.BrokerRoutes
-@import io.castellan.server.console.client.ConfigResource
+@import io.castellan.server.ops.client.ConfigResource
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param BrokerRoutes.BrokerId input

@@ -1,5 +1,5 @@
 <%-- One history chart inside components.chartPanel: @template.components.chart(page = page, title = "Lag", metric = "lag", group = id) --%>
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param String title

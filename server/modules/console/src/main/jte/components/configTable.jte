@@ -1,9 +1,9 @@
 <%-- The config of a topic or a broker, with the keys that were set explicitly first. --%>
 @import java.util.Comparator
 @import java.util.List
-@import io.castellan.server.console.client.ConfigResource
-@import io.castellan.server.console.client.ConfigUnits
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.client.ConfigResource
+@import io.castellan.server.ops.client.ConfigUnits
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param ConfigResource resource

@@ -1,3 +1,3 @@
-@import io.castellan.server.console.common.ConsoleException
-@param ConsoleException failure
+@import io.castellan.server.ops.OperationException
+@param OperationException failure
 <div class="alert error" role="alert">${failure.getMessage()}</div>

@@ -1,5 +1,5 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.ListPage
+@import io.castellan.server.console.web.ListPage
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param ListPage<?> list

@@ -1,4 +1,4 @@
-@import io.castellan.server.console.client.PartitionHealth
+@import io.castellan.server.ops.client.PartitionHealth
 @param PartitionHealth health
 @if(health == PartitionHealth.HEALTHY)
   <span class="badge ok">In sync</span>

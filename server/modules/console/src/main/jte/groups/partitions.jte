@@ -1,6 +1,6 @@
 <%-- A group's offset and lag in each partition. --%>
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.groups.GroupDetails
 @import io.castellan.server.console.groups.GroupDetails.SortKey
 @import io.castellan.server.console.groups.GroupType

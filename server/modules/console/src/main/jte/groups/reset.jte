@@ -3,7 +3,7 @@
 @import io.castellan.server.console.groups.OffsetResetPreview
 @import io.castellan.server.console.groups.OffsetResetRequest
 @import io.castellan.server.console.groups.OffsetResetRequest.Target
-@import io.castellan.server.console.web.ApiJson
+@import io.castellan.server.ops.ApiJson
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param OffsetResetRequest input

@@ -1,7 +1,7 @@
 <%-- The search form and the table of a list of groups. --%>
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.Locale
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.groups.GroupListPage
 @import io.castellan.server.console.groups.GroupListPage.SortKey
 @import io.castellan.server.console.groups.GroupType

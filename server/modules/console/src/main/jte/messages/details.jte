@@ -1,11 +1,11 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.List
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.DisplayedRecord
 @import io.castellan.server.console.messages.SingleKafkaRecordReader
 @import io.castellan.server.console.messages.TransactionStatus
-@import io.castellan.server.console.topics.InternalTopics
+@import io.castellan.server.ops.topics.InternalTopics
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param SingleKafkaRecordReader.Selection input

@@ -1,10 +1,10 @@
 <%-- messages.js continues a search or a live tail by requesting this page again and taking its rows. --%>
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.messages.MessageBrowserPage
 @import io.castellan.server.console.messages.MessageBrowserQuery
 @import io.castellan.server.console.messages.MessageBrowserQuery.Start
-@import io.castellan.server.console.topics.InternalTopics
+@import io.castellan.server.ops.topics.InternalTopics
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param MessageBrowserQuery input

@@ -1,4 +1,4 @@
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.messages.ProduceForm
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

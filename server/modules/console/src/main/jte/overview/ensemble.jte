@@ -1,4 +1,4 @@
-@import io.castellan.server.console.client.EnsembleMember.Role
+@import io.castellan.server.ops.client.EnsembleMember.Role
 @import io.castellan.server.console.health.EnsembleHealth
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -1,6 +1,6 @@
 @import io.castellan.server.console.schemas.SchemaLabels
 @import io.castellan.server.console.schemas.SubjectDetails
-@import io.castellan.server.console.web.ApiJson
+@import io.castellan.server.ops.ApiJson
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param SubjectDetails model

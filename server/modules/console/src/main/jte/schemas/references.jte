@@ -1,6 +1,6 @@
 <%-- The entry of a <dl class="properties"> that links to the schemas that one uses. --%>
 @import java.util.List
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.schemas.SchemaReference
 @param TemplateContext page

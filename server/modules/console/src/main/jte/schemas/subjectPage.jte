@@ -1,6 +1,6 @@
 <%-- The heading and the tabs that all pages of one subject share. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param String subject

@@ -1,4 +1,4 @@
-@import io.castellan.server.console.client.ConfigResource
+@import io.castellan.server.ops.client.ConfigResource
 @import io.castellan.server.console.topics.TopicConfigs
 @import io.castellan.server.console.topics.TopicRoutes
 @import io.castellan.server.console.web.TemplateContext

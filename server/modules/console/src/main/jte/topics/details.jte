@@ -1,5 +1,5 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.topics.TopicDetails
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -1,7 +1,7 @@
 <%-- The heading and the tabs that all pages of one topic share. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.common.UrlBuilder
-@import io.castellan.server.console.topics.InternalTopics
+@import io.castellan.server.ops.UrlBuilder
+@import io.castellan.server.ops.topics.InternalTopics
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param String topic

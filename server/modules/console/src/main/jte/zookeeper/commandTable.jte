@@ -1,6 +1,6 @@
 <%-- A searchable table of rows from a four-letter word, or the reason why there are none. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.common.ListPage
+@import io.castellan.server.console.web.ListPage
 @import io.castellan.server.console.web.TemplateContext
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @param TemplateContext page

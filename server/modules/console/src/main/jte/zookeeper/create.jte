@@ -1,4 +1,4 @@
-@import io.castellan.server.console.client.ZnodePaths
+@import io.castellan.server.ops.client.ZnodePaths
 @import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZnodeDataEncoding
 @import io.castellan.server.console.zookeeper.ZnodePage

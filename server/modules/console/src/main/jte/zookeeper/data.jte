@@ -1,6 +1,6 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.Locale
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZnodeDataView
 @import io.castellan.server.console.zookeeper.ZnodeDetails

@@ -1,7 +1,7 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.Locale
-@import io.castellan.server.console.client.EnsembleMember.Role
-@import io.castellan.server.console.client.EnsembleStatus
+@import io.castellan.server.ops.client.EnsembleMember.Role
+@import io.castellan.server.ops.client.EnsembleStatus
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param EnsembleStatus model

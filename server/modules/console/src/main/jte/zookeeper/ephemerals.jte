@@ -1,4 +1,4 @@
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.EphemeralZnodeList
 @import io.castellan.server.console.zookeeper.ZnodePage

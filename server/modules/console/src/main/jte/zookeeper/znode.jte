@@ -1,5 +1,5 @@
-@import io.castellan.server.console.client.ZnodePaths
-@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.ops.client.ZnodePaths
+@import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZnodeDetails
 @import io.castellan.server.console.zookeeper.ZnodePage

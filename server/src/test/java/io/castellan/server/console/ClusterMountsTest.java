@@ -3,7 +3,7 @@ package io.castellan.server.console;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.Node;
 import io.castellan.server.config.ZooCfg;
-import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;

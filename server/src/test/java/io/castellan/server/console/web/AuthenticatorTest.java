@@ -9,10 +9,10 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
-import io.castellan.server.console.client.KafkaClientFactory;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.lane.ManualClock;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClientFactory;
 import io.castellan.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -47,9 +47,9 @@ class AuthenticatorTest {
       setPassword(node, "new");
       clock.advanceMs(Authenticator.REAUTHENTICATION_INTERVAL_MS);
 
-      ConsoleException refusal =
+      OperationException refusal =
           assertThrows(
-              ConsoleException.class,
+              OperationException.class,
               () -> authenticator.fromAuthorizationHeader(header, "client"));
       assertEquals(401, refusal.status());
     }

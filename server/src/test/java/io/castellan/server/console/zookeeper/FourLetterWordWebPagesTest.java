@@ -6,7 +6,7 @@ import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
 import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.WebConsoleTestClient;
-import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.zk.TestEnsemble;
 import io.castellan.testing.Await;
 import java.nio.file.Path;

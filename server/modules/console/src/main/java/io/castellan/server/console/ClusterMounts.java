@@ -1,12 +1,12 @@
 package io.castellan.server.console;
 
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.web.Mount;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.ops.LocalServerStatusProvider;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -1,8 +1,6 @@
 package io.castellan.server.console;
 
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.web.Mount;
 import io.castellan.server.console.web.RequestDispatcher;
 import io.castellan.server.http.HttpApi;
@@ -10,6 +8,8 @@ import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpRequestHandler;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.ops.LocalServerStatusProvider;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

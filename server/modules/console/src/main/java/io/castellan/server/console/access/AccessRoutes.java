@@ -1,7 +1,7 @@
 package io.castellan.server.console.access;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 
 /** The pages and API endpoints for ACLs, SCRAM users and quotas. */
 public final class AccessRoutes {

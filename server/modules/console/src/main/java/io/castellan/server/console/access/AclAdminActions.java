@@ -7,13 +7,13 @@ import io.castellan.server.console.access.AclBinding.Operation;
 import io.castellan.server.console.access.AclBinding.PatternType;
 import io.castellan.server.console.access.AclBinding.Permission;
 import io.castellan.server.console.access.AclBinding.ResourceType;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
+import io.castellan.server.ops.client.MetadataPropagationWaiter;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.List;
 import java.util.Objects;
@@ -43,10 +43,11 @@ final class AclAdminActions {
     NewAcls {
       principal = NameValidator.checked("principal", principal.strip());
       if (!principal.matches("[^:\\s]+:\\S.*")) {
-        throw ConsoleException.badRequest("A principal has a type and a name, such as User:alice.");
+        throw OperationException.badRequest(
+            "A principal has a type and a name, such as User:alice.");
       }
       if (operations.isEmpty()) {
-        throw ConsoleException.badRequest("Select at least one operation.");
+        throw OperationException.badRequest("Select at least one operation.");
       }
       operations = operations.stream().distinct().toList();
       host = NameValidator.checked("host", Objects.requireNonNullElse(host, "*").strip());
@@ -55,11 +56,11 @@ final class AclAdminActions {
           NameValidator.checked(
               "resource name", Objects.requireNonNullElse(resourceName, defaultName).strip());
       if (resourceType == ResourceType.CLUSTER && !resourceName.equals(CLUSTER_NAME)) {
-        throw ConsoleException.badRequest(
+        throw OperationException.badRequest(
             "The cluster resource is always named " + CLUSTER_NAME + ". Leave the name empty.");
       }
       if (patternType == PatternType.PREFIXED && resourceName.endsWith("*")) {
-        throw ConsoleException.badRequest(
+        throw OperationException.badRequest(
             "A * in a prefix is not a wildcard. Remove it, or use the literal name * for all"
                 + " resources.");
       }
@@ -134,7 +135,7 @@ final class AclAdminActions {
             .get(0);
     KafkaErrorTranslator.check(result.errorCode(), result.errorMessage(), "delete the ACL");
     if (result.matchingAcls().isEmpty()) {
-      throw ConsoleException.notFound("There is no such ACL. It may have been deleted already.");
+      throw OperationException.notFound("There is no such ACL. It may have been deleted already.");
     }
     for (DeleteAcls.Response.MatchingAcl match : result.matchingAcls()) {
       KafkaErrorTranslator.check(match.errorCode(), match.errorMessage(), "delete the ACL");

@@ -2,12 +2,12 @@ package io.castellan.server.console.access;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeAcls;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;

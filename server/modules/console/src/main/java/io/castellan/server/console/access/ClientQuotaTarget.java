@@ -2,7 +2,7 @@ package io.castellan.server.console.access;
 
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas;
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -51,11 +51,11 @@ public record ClientQuotaTarget(
     if ((user != null && defaultUser)
         || (clientId != null && defaultClientId)
         || (ip != null && defaultIp)) {
-      throw ConsoleException.badRequest("Give either a name or its default, not both.");
+      throw OperationException.badRequest("Give either a name or its default, not both.");
     }
     List<AlterClientQuotas.Request.EntityData> parts = parts();
     if (parts.isEmpty() || (isIp() && parts.size() > 1)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "A quota applies to a user, a client id or both, or else to an IP address.");
     }
     for (AlterClientQuotas.Request.EntityData part : parts) {

@@ -2,14 +2,14 @@ package io.castellan.server.console.access;
 
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
+import io.castellan.server.ops.client.MetadataPropagationWaiter;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -111,7 +111,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   static String set(UserSession session, QuotaChange input) {
     ClientQuota quota = input.quota();
     if (!Double.isFinite(quota.value()) || quota.value() <= 0) {
-      throw ConsoleException.badRequest("The value of a quota must be greater than 0.");
+      throw OperationException.badRequest("The value of a quota must be greater than 0.");
     }
     alter(
         session.kafka(),
@@ -138,7 +138,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
     entity.validate();
     NameValidator.checked("key", change.key());
     if (entity.isIp() != change.key().equals(IP_KEY)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           IP_KEY + " applies only to IP addresses, and is their only quota.");
     }
     AlterClientQuotas.Request request =

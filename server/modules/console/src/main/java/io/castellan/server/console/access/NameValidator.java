@@ -1,6 +1,6 @@
 package io.castellan.server.console.access;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 
 /** Validates the names in ACLs, SCRAM credentials and quotas before they are stored or logged. */
 final class NameValidator {
@@ -15,10 +15,10 @@ final class NameValidator {
    */
   static String checked(String field, String name) {
     if (name.isEmpty()) {
-      throw ConsoleException.badRequest("The " + field + " must not be empty.");
+      throw OperationException.badRequest("The " + field + " must not be empty.");
     }
     if (name.length() > MAX_LENGTH || name.chars().anyMatch(Character::isISOControl)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "The %s must have at most %d characters, and no control characters."
               .formatted(field, MAX_LENGTH));
     }

@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.kafka.protocol.message.DescribeUserScramCredentials;
 import io.castellan.server.auth.ScramHash;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
+import io.castellan.server.ops.client.MetadataPropagationWaiter;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,15 +55,15 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
     NewPassword {
       name = NameValidator.checked("user name", name);
       if (!name.equals(name.strip())) {
-        throw ConsoleException.badRequest("The user name must not start or end with a space.");
+        throw OperationException.badRequest("The user name must not start or end with a space.");
       }
       mechanism = hashOf(mechanism).mechanism();
       if (password.isEmpty() || password.length() > MAX_PASSWORD_LENGTH) {
-        throw ConsoleException.badRequest(
+        throw OperationException.badRequest(
             "The password must have 1 to " + MAX_PASSWORD_LENGTH + " characters.");
       }
       if (iterations != null && (iterations < MIN_ITERATIONS || iterations > MAX_ITERATIONS)) {
-        throw ConsoleException.badRequest(
+        throw OperationException.badRequest(
             "iterations must be from " + MIN_ITERATIONS + " to " + MAX_ITERATIONS + ".");
       }
     }
@@ -77,7 +77,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
   private static ScramHash hashOf(String mechanism) {
     ScramHash hash = ScramHash.forMechanismName(mechanism.toUpperCase(Locale.ROOT));
     if (hash == null) {
-      throw ConsoleException.badRequest("mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512.");
+      throw OperationException.badRequest("mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512.");
     }
     return hash;
   }

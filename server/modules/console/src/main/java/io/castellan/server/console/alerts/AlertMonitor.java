@@ -4,9 +4,6 @@ import io.castellan.server.config.ConsoleAlertConfig;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.BrokerHealth;
 import io.castellan.server.console.health.ClusterHealthInspector;
 import io.castellan.server.console.health.ClusterHealthSnapshot;
@@ -17,6 +14,9 @@ import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.ClusterMetricSample;
 import io.castellan.server.console.history.MetricSampleListener;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,7 +103,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
   private ClusterHealthSnapshot inspect(KafkaClusterClient kafka) {
     try {
       return inspector.inspect(kafka);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       return inspector.withoutKafka(e.getMessage());
     }
   }

@@ -1,9 +1,9 @@
 package io.castellan.server.console.alerts;
 
 import io.castellan.server.config.HttpUrl;
-import io.castellan.server.console.web.ApiJson;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.BlockingHttpClient.Response;
+import io.castellan.server.ops.ApiJson;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;

@@ -1,15 +1,15 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.client.ManagementClient.path;
+import static io.castellan.server.ops.client.ManagementClient.path;
 
-import io.castellan.server.console.client.ApiValue;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.AmqpName;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.AmqpName;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ApiValue;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -157,7 +157,7 @@ public final class AdminRoutes {
   private static String createVhost(ManagementClient api, String name) {
     // To put a vhost that exists would clear its description and tags.
     if (ListQuery.vhosts(api).contains(name)) {
-      throw ConsoleException.conflict("Vhost " + name + " already exists.");
+      throw OperationException.conflict("Vhost " + name + " already exists.");
     }
     api.put(path("vhosts", name), Map.of());
     return "Created vhost " + name + ".";

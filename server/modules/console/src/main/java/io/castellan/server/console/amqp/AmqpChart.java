@@ -1,14 +1,14 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.client.ManagementClient.path;
+import static io.castellan.server.ops.client.ManagementClient.path;
 
-import io.castellan.server.console.client.ApiValue;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.ChartedMetric;
 import io.castellan.server.console.history.MetricChartData;
 import io.castellan.server.console.history.MetricChartQuery;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ApiValue;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -104,7 +104,8 @@ public record AmqpChart(
     } else if (vhost != null && queue == null && exchange != null) {
       return path("exchanges", vhost, exchange);
     }
-    throw ConsoleException.badRequest("Give vhost with either queue or exchange, or none of them.");
+    throw OperationException.badRequest(
+        "Give vhost with either queue or exchange, or none of them.");
   }
 
   private List<Line> lines() {

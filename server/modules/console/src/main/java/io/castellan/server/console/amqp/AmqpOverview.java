@@ -1,12 +1,12 @@
 package io.castellan.server.console.amqp;
 
-import io.castellan.server.console.client.ApiValue;
-import io.castellan.server.console.client.ManagementClient;
 import io.castellan.server.console.health.AmqpHealth;
 import io.castellan.server.console.health.ClusterProblem;
 import io.castellan.server.console.health.SkippedHealthCheck;
 import io.castellan.server.console.overview.ClusterOverview;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.client.ApiValue;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

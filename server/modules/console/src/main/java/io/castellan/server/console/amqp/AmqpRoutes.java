@@ -1,11 +1,11 @@
 package io.castellan.server.console.amqp;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.ManagementClient;
 import io.castellan.server.console.history.MetricChartData;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.function.Function;
 
 /** The routes of the AMQP section. */

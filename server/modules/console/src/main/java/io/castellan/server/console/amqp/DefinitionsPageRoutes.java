@@ -1,12 +1,12 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.client.ManagementClient.path;
+import static io.castellan.server.ops.client.ManagementClient.path;
 
-import io.castellan.server.console.client.ManagementClient;
 import io.castellan.server.console.web.FileDownloadResponse;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.client.ManagementClient;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -1,13 +1,13 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.client.ManagementClient.path;
+import static io.castellan.server.ops.client.ManagementClient.path;
 
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.AmqpName;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.AmqpName;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -146,7 +146,7 @@ public final class ExchangePageRoutes {
             "internal", input.internal(),
             "arguments", FieldTables.parse(input.arguments()));
     if (!api.put(path("exchanges", input.vhost(), input.name()), body)) {
-      throw ConsoleException.conflict("Exchange " + input.id() + " already exists.");
+      throw OperationException.conflict("Exchange " + input.id() + " already exists.");
     }
     return "Created exchange " + input.name() + ".";
   }

@@ -2,8 +2,8 @@ package io.castellan.server.console.amqp;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.castellan.server.console.client.ApiValue;
 import io.castellan.server.json.JsonMappers;
+import io.castellan.server.ops.client.ApiValue;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;

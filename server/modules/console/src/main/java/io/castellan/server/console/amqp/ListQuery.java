@@ -1,11 +1,11 @@
 package io.castellan.server.console.amqp;
 
-import io.castellan.server.console.client.ApiValue;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.common.UrlBuilder;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.client.ApiValue;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ public record ListQuery(
   <T> ListPage<T> fetch(ManagementClient api, String target, Function<ApiValue, T> convert) {
     int size = pageSize == null ? DEFAULT_PAGE_SIZE : pageSize;
     if (size < 1 || size > MAX_PAGE_SIZE) {
-      throw ConsoleException.badRequest("pageSize must be from 1 to " + MAX_PAGE_SIZE + ".");
+      throw OperationException.badRequest("pageSize must be from 1 to " + MAX_PAGE_SIZE + ".");
     }
     String filtered = UrlBuilder.withParameter(target, "name", search);
     String pages = UrlBuilder.withParameter(filtered, "page_size", size) + "&page=";
@@ -42,7 +42,7 @@ public record ListQuery(
     ApiValue result;
     try {
       result = api.get(pages + number);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() != 400 || number == 1) {
         throw e;
       }

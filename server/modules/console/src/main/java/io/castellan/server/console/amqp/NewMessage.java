@@ -1,12 +1,12 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.client.ManagementClient.path;
+import static io.castellan.server.ops.client.ManagementClient.path;
 
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.AmqpName;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.UrlBuilder;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.AmqpName;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,7 +60,8 @@ public record NewMessage(
             "payload_encoding", base64 ? "base64" : "string",
             "properties", typedProperties());
     if (!api.post(path("exchanges", vhost, exchange, "publish"), message).isTrue("routed")) {
-      throw ConsoleException.conflict("The message was dropped, because no queue is bound for it.");
+      throw OperationException.conflict(
+          "The message was dropped, because no queue is bound for it.");
     }
     return "Published the message.";
   }
@@ -73,7 +74,7 @@ public record NewMessage(
               .encodeToString(Base64.getDecoder().decode(text.replaceAll("\\s", "")))
           : text;
     } catch (IllegalArgumentException e) {
-      throw ConsoleException.badRequest("The body is not valid Base64.");
+      throw OperationException.badRequest("The body is not valid Base64.");
     }
   }
 
@@ -98,14 +99,14 @@ public record NewMessage(
 
   private static long wholeNumber(String name, String text, long max) {
     if (!text.matches("\\d{1,18}") || Long.parseLong(text) > max) {
-      throw ConsoleException.badRequest(name + " must be a whole number from 0 to " + max + ".");
+      throw OperationException.badRequest(name + " must be a whole number from 0 to " + max + ".");
     }
     return Long.parseLong(text);
   }
 
   private static String textProperty(String name, String text) {
     if (!TEXT_PROPERTIES.contains(name)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           name
               + " is not a message property. Use priority, timestamp, "
               + String.join(", ", TEXT_PROPERTIES)

@@ -1,13 +1,13 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.client.ManagementClient.path;
+import static io.castellan.server.ops.client.ManagementClient.path;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
-import io.castellan.server.console.client.ApiValue;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.messages.RecordFieldDisplayText;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ApiValue;
+import io.castellan.server.ops.client.ManagementClient;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
@@ -89,9 +89,9 @@ public record QueueMessages(
   static QueueMessages fetch(ManagementClient api, Query input) {
     int count = input.count() == null ? DEFAULT_COUNT : input.count();
     if (count < 1 || count > MAX_COUNT) {
-      throw ConsoleException.badRequest("count must be from 1 to " + MAX_COUNT + ".");
+      throw OperationException.badRequest("count must be from 1 to " + MAX_COUNT + ".");
     } else if (input.offset() != null && input.offset() < 0) {
-      throw ConsoleException.badRequest("offset must not be negative.");
+      throw OperationException.badRequest("offset must not be negative.");
     }
     String path = path("queues", input.vhost(), input.name());
     QueueSummary queue = QueueSummary.of(api.get(path));
@@ -108,10 +108,10 @@ public record QueueMessages(
 
   static String moveBack(ManagementClient api, Move input) {
     if (input.count() < 1) {
-      throw ConsoleException.badRequest("count must be at least 1.");
+      throw OperationException.badRequest("count must be at least 1.");
     }
     if (!isCastellan(api)) {
-      throw new ConsoleException(
+      throw new OperationException(
           501, "RabbitMQ's management API cannot move messages without the risk of losing them.");
     }
     ApiValue result =

@@ -1,16 +1,16 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.client.ManagementClient.path;
+import static io.castellan.server.ops.client.ManagementClient.path;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.AmqpName;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.AmqpName;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -137,7 +137,7 @@ public final class QueuePageRoutes {
             "arguments",
             arguments);
     if (!api.put(path("queues", input.vhost(), input.name()), body)) {
-      throw ConsoleException.conflict("Queue " + input.id() + " already exists.");
+      throw OperationException.conflict("Queue " + input.id() + " already exists.");
     }
     return "Created queue " + input.name() + ".";
   }

@@ -1,8 +1,8 @@
 package io.castellan.server.console.amqp;
 
-import io.castellan.server.console.client.ApiValue;
-import io.castellan.server.console.common.AmqpName;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.AmqpName;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.client.ApiValue;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,16 +1,16 @@
 package io.castellan.server.console.amqp;
 
-import static io.castellan.server.console.client.ManagementClient.path;
+import static io.castellan.server.ops.client.ManagementClient.path;
 
-import io.castellan.server.console.client.ApiValue;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.AmqpName;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.health.AmqpHealth;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.AmqpName;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ApiValue;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -141,7 +141,7 @@ public final class ShovelPageRoutes {
     try {
       return new ShovelList(
           true, search.select(api.get("/shovels"), ShovelSummary::of), ListQuery.vhosts(api));
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() != 404) {
         throw e;
       }

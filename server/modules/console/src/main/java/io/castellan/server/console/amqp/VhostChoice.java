@@ -1,6 +1,6 @@
 package io.castellan.server.console.amqp;
 
-import io.castellan.server.console.client.ManagementClient;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

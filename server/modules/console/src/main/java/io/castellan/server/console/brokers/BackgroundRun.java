@@ -5,10 +5,10 @@ import io.castellan.server.balance.BalancePlan;
 import io.castellan.server.balance.BalanceRun;
 import io.castellan.server.balance.RunProgress;
 import io.castellan.server.balance.core.PlanException;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.ops.OperationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +48,7 @@ public final class BackgroundRun implements AutoCloseable {
           new BalanceRun(
               client, plan, bytesPerSecond, 1000L * BalanceRun.DEFAULT_PATIENCE_SECONDS, next);
       if (!thread.tryExecute(() -> finish(client, run, plan.goal(), next))) {
-        throw ConsoleException.unavailable(
+        throw OperationException.unavailable(
             "Earlier runs have not ended yet. Execute the plan again.");
       }
       status = next;

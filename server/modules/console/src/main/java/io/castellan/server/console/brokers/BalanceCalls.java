@@ -2,11 +2,11 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.server.balance.BalanceState;
 import io.castellan.server.balance.core.PlanException;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 
 /** Lets the console's routes call the package {@code balance}. */
 final class BalanceCalls {
@@ -18,7 +18,7 @@ final class BalanceCalls {
       try {
         return KafkaErrorTranslator.translating(() -> handler.handle(session, input));
       } catch (PlanException e) {
-        throw ConsoleException.conflict(e.getMessage());
+        throw OperationException.conflict(e.getMessage());
       }
     };
   }

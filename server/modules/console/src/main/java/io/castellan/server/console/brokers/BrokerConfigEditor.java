@@ -1,8 +1,8 @@
 package io.castellan.server.console.brokers;
 
-import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ConfigResource;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +47,7 @@ public record BrokerConfigEditor(List<ConfigResource.ConfigEntry> configs) {
    */
   private static String checked(String key) {
     if (!key.strip().matches("[\\w.-]{1,255}")) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "A config key has up to 255 letters, digits, dots, underscores and hyphens.");
     }
     return key.strip();

@@ -2,7 +2,7 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -2,11 +2,11 @@ package io.castellan.server.console.brokers;
 
 import static io.castellan.server.console.brokers.BalanceCalls.translated;
 
-import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.client.ConfigResource;
 import java.util.List;
 
 /** The pages and API endpoints for brokers, leader elections and partition reassignments. */

@@ -2,9 +2,9 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.balance.core.ClusterLoad;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -57,7 +57,7 @@ record ClusterReplicaAssignment(
    */
   void requireKnown(int brokerId) {
     if (!brokerIds().contains(brokerId)) {
-      throw ConsoleException.notFound(
+      throw OperationException.notFound(
           "Broker " + brokerId + " is not running and has no replicas.");
     }
   }

@@ -1,12 +1,12 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.message.DescribeConfigs;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.BulkConfigRequests;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -53,7 +53,7 @@ public record ConnectionsByClientSoftware(
 
   static ConnectionsByClientSoftware fetch(UserSession session, ClientSelection input) {
     if (!session.clusterPermissions().describe()) {
-      throw ConsoleException.forbidden(
+      throw OperationException.forbidden(
           "The list of connected clients needs Describe permission on the cluster.");
     }
     DescribeConfigs.Response.Result result =

@@ -6,14 +6,14 @@ import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.ReassignmentCalls;
 import io.castellan.server.balance.RunCanceller;
 import io.castellan.server.balance.core.Move;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.NoParameters;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.MetadataPropagationWaiter;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,7 @@ final class ReassignmentAdminActions {
           boolean batched) {
     PlanExecution {
       if (batched && topic != null) {
-        throw ConsoleException.badRequest("batched is only for plans that balance or drain.");
+        throw OperationException.badRequest("batched is only for plans that balance or drain.");
       }
       if (throttleMibPerSecond != null) {
         checkThrottle(throttleMibPerSecond);
@@ -63,7 +63,7 @@ final class ReassignmentAdminActions {
 
   private static void checkThrottle(double mibPerSecond) {
     if (toBytes(mibPerSecond) < MIN_THROTTLE_BYTES_PER_SECOND || mibPerSecond > 1_000_000) {
-      throw ConsoleException.badRequest("The throttle must be from 0.001 to 1,000,000 MiB/s.");
+      throw OperationException.badRequest("The throttle must be from 0.001 to 1,000,000 MiB/s.");
     }
   }
 
@@ -76,7 +76,7 @@ final class ReassignmentAdminActions {
     // Check the permission first. Otherwise a user with only AlterConfigs could set the throttle,
     // fail to start the reassignment, and leave the throttle set.
     if (!session.clusterPermissions().alter()) {
-      throw ConsoleException.forbidden("A reassignment needs Alter permission on the cluster.");
+      throw OperationException.forbidden("A reassignment needs Alter permission on the cluster.");
     }
     KafkaClusterClient kafka = session.kafka();
     BalanceState state = BalanceCalls.state(kafka);
@@ -90,7 +90,7 @@ final class ReassignmentAdminActions {
       run.start(kafka.cluster(), plan, throttle == null ? MoveThrottle.NONE : toBytes(throttle));
       return "Started the " + plan.goal() + ".";
     } else if (state.unfinished() != null) {
-      throw ConsoleException.conflict(
+      throw OperationException.conflict(
           "The " + state.unfinished() + " is unfinished. Continue it in batches, or cancel it.");
     }
     List<Move> moves = plan.moves();
@@ -123,7 +123,7 @@ final class ReassignmentAdminActions {
     try {
       ReassignmentThrottle.remove(kafka);
       return cancelled;
-    } catch (ConsoleException | ClusterException e) {
+    } catch (OperationException | ClusterException e) {
       return cancelled + " " + e.getMessage();
     }
   }
@@ -135,7 +135,7 @@ final class ReassignmentAdminActions {
       ReassignmentThrottle.apply(
           kafka, fetchOngoing(kafka), Set.copyOf(kafka.cluster().liveBrokers()), rate);
     } else if (!new MoveThrottle(kafka.cluster()).setRate(rate).isEmpty()) {
-      throw ConsoleException.conflict(
+      throw OperationException.conflict(
           "Some brokers keep a throttle that another tool has set. Remove that first.");
     }
     return "Set the throttle to " + NumberAndTimeFormatter.bytes(rate) + "/s.";
@@ -153,7 +153,7 @@ final class ReassignmentAdminActions {
   private static List<Move> fetchOngoing(KafkaClusterClient kafka) {
     List<Move> moves = ReassignmentCalls.ongoing(kafka.cluster());
     if (moves.isEmpty()) {
-      throw ConsoleException.conflict("No reassignment is in progress.");
+      throw OperationException.conflict("No reassignment is in progress.");
     }
     return moves;
   }
@@ -174,7 +174,7 @@ final class ReassignmentAdminActions {
 
   private static void check(Map<PartitionId, ClusterException> failures, int partitions) {
     if (!failures.isEmpty()) {
-      throw ConsoleException.conflict(
+      throw OperationException.conflict(
           "%s The request failed for %d of %s."
               .formatted(
                   failures.values().iterator().next().getMessage(),

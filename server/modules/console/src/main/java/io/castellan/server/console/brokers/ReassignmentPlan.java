@@ -9,11 +9,11 @@ import io.castellan.server.balance.TrafficProbe;
 import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.PlanLimits;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,7 +55,7 @@ public record ReassignmentPlan(
       @Nullable Integer pageSize) {
     public PlanGoal {
       if ((topic == null) != (replicationFactor == null) || (topic != null && !drain.isEmpty())) {
-        throw ConsoleException.badRequest(
+        throw OperationException.badRequest(
             "topic and replicationFactor go together, and not with drain.");
       }
     }
@@ -126,7 +126,7 @@ public record ReassignmentPlan(
   static BalancePlan propose(KafkaClusterClient kafka, BalanceState state, PlanGoal goal) {
     if (goal.topic() != null && goal.replicationFactor() != null) {
       if (state.unfinished() != null || !ReassignmentCalls.ongoing(kafka.cluster()).isEmpty()) {
-        throw ConsoleException.conflict(
+        throw OperationException.conflict(
             "A reassignment is in progress. Wait until it completes, or cancel it.");
       }
       List<String> warnings = new ArrayList<>();

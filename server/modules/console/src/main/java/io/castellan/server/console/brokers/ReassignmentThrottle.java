@@ -8,13 +8,13 @@ import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.server.balance.ConfigAdmin;
 import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.core.Move;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -144,7 +144,7 @@ public record ReassignmentThrottle(
             kafka,
             cluster,
             failure -> {
-              throw ConsoleException.conflict("The throttle was not removed. " + failure);
+              throw OperationException.conflict("The throttle was not removed. " + failure);
             });
     alter(
         kafka,

@@ -4,12 +4,12 @@ import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.ReassignmentPlanner;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.BulkConfigRequests;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -27,14 +27,15 @@ final class ReplicationPlan {
   /**
    * Returns the moves for the topic's partitions that have a leader.
    *
-   * @throws ConsoleException if they could not complete, or would leave too few replicas for writes
+   * @throws OperationException if they could not complete, or would leave too few replicas for
+   *     writes
    */
   static List<Move> propose(
       KafkaClusterClient kafka, ClusterLoad cluster, String topic, int factor) {
     kafka.topic(topic); // Says why a topic is missing.
     int live = cluster.brokers().size();
     if (factor < 1 || factor > live) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "The replication factor must be at least 1, and the cluster has "
               + NumberAndTimeFormatter.count(live, "live broker")
               + ".");
@@ -43,7 +44,7 @@ final class ReplicationPlan {
     for (Move move : moves) {
       for (int id : move.to()) {
         if (!cluster.brokers().containsKey(id)) {
-          throw ConsoleException.conflict(
+          throw OperationException.conflict(
               "Broker "
                   + id
                   + " is down and has a replica of "
@@ -70,7 +71,7 @@ final class ReplicationPlan {
         result.errorCode(), result.errorMessage(), "read " + MIN_ISR + " of topic " + topic);
     for (DescribeConfigs.Response.ResourceResult config : result.configs()) {
       if (config.value() != null && Integer.parseInt(config.value().strip()) > factor) {
-        throw ConsoleException.conflict(
+        throw OperationException.conflict(
             "Topic "
                 + topic
                 + " has "

@@ -2,7 +2,7 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.server.balance.BalancePlan;
 import io.castellan.server.balance.core.Move;
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -41,7 +41,7 @@ final class ShownPlans {
             ? current.moves()
             : moves.get(key(id, purpose, current));
     if (shown == null) {
-      throw ConsoleException.conflict(
+      throw OperationException.conflict(
           "The assignment or the brokers have changed since this plan was proposed. Nothing was"
               + " moved. Request the plan again and review it.");
     }

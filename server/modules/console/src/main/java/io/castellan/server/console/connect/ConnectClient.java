@@ -4,10 +4,10 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HttpUrl;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.json.JsonMappers;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.UrlBuilder;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -35,7 +35,7 @@ final class ConnectClient {
   static String path(String connector) {
     if (connector.matches("\\.{0,2}")) {
       // The worker would resolve it as a relative path.
-      throw ConsoleException.notFound("There is no such connector.");
+      throw OperationException.notFound("There is no such connector.");
     }
     return UrlBuilder.path("connectors", connector);
   }
@@ -48,8 +48,8 @@ final class ConnectClient {
     }
   }
 
-  ConsoleException notConnect() {
-    return new ConsoleException(
+  OperationException notConnect() {
+    return new OperationException(
         502, "The server at " + base + " does not respond as Kafka Connect 2.3 or later does.");
   }
 
@@ -60,25 +60,25 @@ final class ConnectClient {
     if (response.isSuccess() && response.body() != null) {
       return response.body();
     } else if (response.isSuccess()) {
-      throw new ConsoleException(
+      throw new OperationException(
           502, connect + " responded with more than " + (MAX_RESPONSE_BYTES >> 20) + " MiB.");
     }
     throw switch (response.status()) {
       case 404 ->
           target.startsWith("/connectors?")
               ? notConnect()
-              : ConsoleException.notFound(connect + " has no such connector or task.");
-      case 409 -> ConsoleException.conflict(connect + " is rebalancing. Try again in a moment.");
+              : OperationException.notFound(connect + " has no such connector or task.");
+      case 409 -> OperationException.conflict(connect + " is rebalancing. Try again in a moment.");
       // A 401 would end the user's login, although the credentials are the console's.
       case 401, 403 ->
-          new ConsoleException(
+          new OperationException(
               502,
               connect
                   + " refused the console. Put user:password@ in "
                   + ConsoleConfig.CONNECT_URL
                   + ".");
       default ->
-          new ConsoleException(
+          new OperationException(
               502,
               connect
                   + " responded with HTTP status "
@@ -98,7 +98,7 @@ final class ConnectClient {
           Map.of("Accept", "application/json", "Content-Type", "application/json"),
           method.equals("GET") ? null : "");
     } catch (IOException e) {
-      throw ConsoleException.unavailable(
+      throw OperationException.unavailable(
           "No response from Kafka Connect at " + base + ": " + e.getMessage() + ".");
     } finally {
       turns.release();
@@ -113,7 +113,7 @@ final class ConnectClient {
     } catch (InterruptedException shuttingDown) {
       Thread.currentThread().interrupt();
     }
-    throw ConsoleException.unavailable(
+    throw OperationException.unavailable(
         "Kafka Connect at " + base + " has not responded to earlier requests yet.");
   }
 }

@@ -1,10 +1,10 @@
 package io.castellan.server.console.connect;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -114,7 +114,7 @@ public final class ConnectRoutes {
 
   private ConnectClient reader(UserSession session) {
     if (!session.clusterPermissions().describe()) {
-      throw ConsoleException.forbidden("Connectors need Describe permission on the cluster.");
+      throw OperationException.forbidden("Connectors need Describe permission on the cluster.");
     }
     return connect;
   }
@@ -122,7 +122,7 @@ public final class ConnectRoutes {
   private String change(
       UserSession session, String method, String connector, String operation, String verb) {
     if (!session.clusterPermissions().alter()) {
-      throw ConsoleException.forbidden(
+      throw OperationException.forbidden(
           "Changing a connector needs Alter permission on the cluster.");
     }
     connect.send(method, ConnectClient.path(connector) + operation);

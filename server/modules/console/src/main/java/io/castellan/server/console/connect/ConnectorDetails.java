@@ -1,9 +1,9 @@
 package io.castellan.server.console.connect;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.UrlBuilder;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.UrlBuilder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -83,7 +83,7 @@ public record ConnectorDetails(
           .get(ConnectClient.path(name) + "/config")
           .properties()
           .forEach(entry -> config.put(entry.getKey(), entry.getValue().asText()));
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       warnings.add(
           "The config could not be fetched, so errors, which may quote its secrets, are not shown. "
               + e.getMessage());
@@ -100,7 +100,7 @@ public record ConnectorDetails(
           passwordKeys.add(key.path("name").asText());
         }
       }
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       warnings.add(
           "Connect did not say which of the plugin's keys are secret, so all their values are hidden.");
       return new ConnectorSecrets(config, null);

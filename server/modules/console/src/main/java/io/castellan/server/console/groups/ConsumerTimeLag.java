@@ -2,10 +2,10 @@ package io.castellan.server.console.groups;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

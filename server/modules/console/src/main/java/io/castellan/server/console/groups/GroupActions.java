@@ -1,10 +1,10 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.HashMap;
 import java.util.List;
@@ -28,7 +28,7 @@ public final class GroupActions {
           List<PartitionOffset> offsets) {
     NewOffsets {
       if (offsets.isEmpty()) {
-        throw ConsoleException.badRequest("offsets must have at least one partition.");
+        throw OperationException.badRequest("offsets must have at least one partition.");
       }
     }
 
@@ -57,7 +57,7 @@ public final class GroupActions {
             .toList();
     String group = input.address().displayName();
     if (partitions.isEmpty()) {
-      throw ConsoleException.notFound(
+      throw OperationException.notFound(
           "Group " + group + " has no offsets in " + input.topic() + ".");
     }
     store.deleteOffsets(snapshot, input.topic(), partitions);
@@ -69,9 +69,9 @@ public final class GroupActions {
     for (PartitionOffset entry : input.offsets()) {
       PartitionId id = new PartitionId(entry.topic(), entry.partition());
       if (entry.offset() < 0) {
-        throw ConsoleException.badRequest("The offset of " + id + " must be 0 or more.");
+        throw OperationException.badRequest("The offset of " + id + " must be 0 or more.");
       } else if (offsets.put(id, entry.offset()) != null) {
-        throw ConsoleException.badRequest("offsets has " + id + " more than once.");
+        throw OperationException.badRequest("offsets has " + id + " more than once.");
       }
     }
     GroupAdmin store = stores.open(session, input.address());
@@ -100,7 +100,7 @@ public final class GroupActions {
       // If the topic is missing from the metadata, kafka.topic() throws an exception that says why.
       int count = counts.computeIfAbsent(id.topic(), name -> kafka.topic(name).partitions().size());
       if (id.partition() < 0 || id.partition() >= count) {
-        throw ConsoleException.notFound(
+        throw OperationException.notFound(
             "Topic " + id.topic() + " has no partition " + id.partition() + ".");
       }
     }

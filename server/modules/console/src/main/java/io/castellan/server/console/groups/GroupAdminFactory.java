@@ -1,8 +1,8 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -48,7 +48,7 @@ final class GroupAdminFactory {
       try {
         GroupAdmin zooKeeper = new ZkGroupAdmin(session.zooKeeper(cluster));
         zooKeeper.list(onFailure).forEach(group -> groups.put(group, zooKeeper));
-      } catch (ConsoleException e) {
+      } catch (OperationException e) {
         if (e.status() == 503) {
           zooKeeperRetryNanos = System.nanoTime() + ZOOKEEPER_BACKOFF_NANOS;
         }

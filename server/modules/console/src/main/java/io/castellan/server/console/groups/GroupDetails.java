@@ -1,12 +1,12 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

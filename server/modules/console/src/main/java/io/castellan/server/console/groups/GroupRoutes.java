@@ -1,8 +1,8 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.text.NumberAndTimeFormatter;
 
 /** The pages and API endpoints for consumer groups of every type, their lag and their offsets. */

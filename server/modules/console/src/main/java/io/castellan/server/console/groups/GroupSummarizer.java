@@ -1,8 +1,8 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 import org.jspecify.annotations.Nullable;
 
 /** One row of the console's consumer group list. A value that could not be fetched is null. */

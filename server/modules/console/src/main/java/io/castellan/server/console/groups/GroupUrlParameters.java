@@ -1,7 +1,7 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.common.UrlBuilder;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.UrlBuilder;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 

@@ -8,15 +8,15 @@ import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.kafka.protocol.message.OffsetDelete;
-import io.castellan.server.console.client.CommittedOffsets;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.ListGroupsEntry;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.CommittedOffsets;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
+import io.castellan.server.ops.client.ListGroupsEntry;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -133,7 +133,7 @@ final class KafkaGroupAdmin implements GroupAdmin {
         List.of(group),
         (groupId, positions) -> offsets.putAll(positions),
         failure -> {
-          throw ConsoleException.unavailable(failure);
+          throw OperationException.unavailable(failure);
         });
     return new Snapshot(group, result.description(), offsets);
   }
@@ -161,12 +161,12 @@ final class KafkaGroupAdmin implements GroupAdmin {
       KafkaErrorTranslator.check(error, null, "describe group " + id);
     }
     throw failures.isEmpty()
-        ? ConsoleException.notFound(
+        ? OperationException.notFound(
             "Group "
                 + id
                 + " does not exist in Kafka. A group is removed once it has no members and no"
                 + " offsets.")
-        : ConsoleException.unavailable("Cannot find group " + id + ". " + failures.get(0));
+        : OperationException.unavailable("Cannot find group " + id + ". " + failures.get(0));
   }
 
   @Override
@@ -272,7 +272,7 @@ final class KafkaGroupAdmin implements GroupAdmin {
     }
     for (short error : errors) {
       if (error == ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC.code()) {
-        throw ConsoleException.conflict(
+        throw OperationException.conflict(
             "Group "
                 + group.id()
                 + " still subscribes to "

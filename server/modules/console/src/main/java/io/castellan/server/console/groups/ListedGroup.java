@@ -1,6 +1,6 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 
 /**
  * A group as a {@link GroupAdmin} lists it.
@@ -13,8 +13,8 @@ record ListedGroup(
   static final String EMPTY_STATE = "Empty";
 
   /** Returns the exception that rejects an operation because the group still has members. */
-  ConsoleException stillActive(String attempt) {
-    return ConsoleException.conflict(
+  OperationException stillActive(String attempt) {
+    return OperationException.conflict(
         "Cannot "
             + attempt
             + " group "

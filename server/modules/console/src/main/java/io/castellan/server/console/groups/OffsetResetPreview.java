@@ -1,13 +1,13 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -134,7 +134,7 @@ public record OffsetResetPreview(
               : input.partitions();
       for (int partition : partitions) {
         if (partition < 0 || partition >= count) {
-          throw ConsoleException.badRequest(
+          throw OperationException.badRequest(
               "Topic "
                   + topic
                   + " has no partition "
@@ -147,7 +147,7 @@ public record OffsetResetPreview(
       }
     }
     if (selected.size() > MAX_PARTITIONS) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "At most "
               + NumberAndTimeFormatter.count(MAX_PARTITIONS, "partition")
               + " can be reset at once. Choose a topic or some of its partitions.");
@@ -168,7 +168,7 @@ public record OffsetResetPreview(
    */
   private static <T> T require(@Nullable T lookupResult, PartitionId id) {
     if (lookupResult == null) {
-      throw ConsoleException.unavailable(
+      throw OperationException.unavailable(
           "Cannot look up the offsets of "
               + id
               + ", because its leader is not available. Try again later, or choose other"

@@ -1,8 +1,8 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.OffsetTimestampParser;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OffsetTimestampParser;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -42,13 +42,13 @@ public record OffsetResetRequest(
   public OffsetResetRequest {
     topic = topic == null || topic.isBlank() ? null : topic.strip();
     if (topic == null && !partitions.isEmpty()) {
-      throw ConsoleException.badRequest("Choose the topic that the partitions belong to.");
+      throw OperationException.badRequest("Choose the topic that the partitions belong to.");
     } else if (to == Target.TIME) {
       OffsetTimestampParser.parse(Objects.requireNonNullElse(time, ""));
     } else if (to == Target.OFFSET && (offset == null || offset < 0)) {
-      throw ConsoleException.badRequest("offset is required, and must be 0 or more.");
+      throw OperationException.badRequest("offset is required, and must be 0 or more.");
     } else if (to == Target.SHIFT && shiftBy == null) {
-      throw ConsoleException.badRequest("shiftBy is required.");
+      throw OperationException.badRequest("shiftBy is required.");
     }
   }
 

@@ -1,11 +1,11 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.ZnodePaths;
-import io.castellan.server.console.client.ZnodeSubtreeDeleter;
-import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ZnodePaths;
+import io.castellan.server.ops.client.ZnodeSubtreeDeleter;
+import io.castellan.server.ops.client.ZooKeeperClient;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.data.Acl;
@@ -61,7 +61,7 @@ final class ZkGroupAdmin implements GroupAdmin {
       List<ListedGroup> groups, Consumer<String> onFailure) {
     try {
       return describe(groups);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       onFailure.accept(e.getMessage());
       return Map.of();
     }
@@ -112,7 +112,7 @@ final class ZkGroupAdmin implements GroupAdmin {
         batch.forEach(
             g -> onGroup.accept(g.id(), parseOffsets(texts.getOrDefault(g.id(), Map.of()))));
       }
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       onFailure.accept(e.getMessage());
     }
   }
@@ -166,7 +166,7 @@ final class ZkGroupAdmin implements GroupAdmin {
   public Snapshot load(String id) {
     // An id with a slash would refer to a znode inside another group.
     if (id.isEmpty() || id.contains("/") || zooKeeper.getData(root + "/" + id) == null) {
-      throw ConsoleException.notFound(
+      throw OperationException.notFound(
           "Group " + id + " does not exist under " + root + " in ZooKeeper.");
     }
     ListedGroup group = listed(id);
@@ -214,7 +214,7 @@ final class ZkGroupAdmin implements GroupAdmin {
   private List<Acl> aclOf(ListedGroup group) {
     GetAcl.Response response = zooKeeper.getAcl(root + "/" + group.id());
     if (response == null) {
-      throw ConsoleException.notFound("Group " + group.id() + " has just been deleted.");
+      throw OperationException.notFound("Group " + group.id() + " has just been deleted.");
     }
     return response.acl();
   }

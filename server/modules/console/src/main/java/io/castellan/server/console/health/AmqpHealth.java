@@ -9,14 +9,14 @@ import static io.castellan.server.console.health.ClusterProblemKind.SHOVELS_TERM
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
-import io.castellan.server.console.client.ApiValue;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.AmqpLoginException;
-import io.castellan.server.console.common.AmqpName;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.health.ClusterProblem.Link;
 import io.castellan.server.console.health.ClusterProblem.Severity;
+import io.castellan.server.ops.AmqpLoginException;
+import io.castellan.server.ops.AmqpName;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.client.ApiValue;
+import io.castellan.server.ops.client.ManagementClient;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -101,7 +101,7 @@ public record AmqpHealth(
       }
     } catch (AmqpLoginException e) {
       throw e;
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       problems.add(
           problem(
               AMQP_UNREACHABLE,
@@ -117,7 +117,7 @@ public record AmqpHealth(
   private static List<Node> fetchNodes(ManagementClient client, List<SkippedHealthCheck> skipped) {
     try {
       return client.get("/nodes").map(Node::of);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() != 403) {
         throw e;
       }
@@ -175,7 +175,7 @@ public record AmqpHealth(
       ManagementClient client, List<SkippedHealthCheck> skipped) {
     try {
       return client.get("/shovels").stream().toList();
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       // A server without the plug-in has no such route.
       if (e.status() != 404) {
         skipped.add(

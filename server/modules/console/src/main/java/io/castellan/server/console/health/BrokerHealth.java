@@ -3,7 +3,7 @@ package io.castellan.server.console.health;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,10 +2,10 @@ package io.castellan.server.console.health;
 
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.BrokerHealth.LogDir;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +46,7 @@ final class BrokerReachabilityProbe {
         (brokerId, result) -> {
           try {
             logDirs.put(brokerId, KafkaClusterClient.await(result));
-          } catch (ConsoleException e) {
+          } catch (OperationException e) {
             failures.put(brokerId, e.getMessage());
           }
         });
@@ -64,7 +64,7 @@ final class BrokerReachabilityProbe {
             request.isDone()
                 ? request
                 : CompletableFuture.failedFuture(
-                    ConsoleException.unavailable(
+                    OperationException.unavailable(
                         "The broker did not respond within " + TIMEOUT_SECONDS + " s.")));
   }
 

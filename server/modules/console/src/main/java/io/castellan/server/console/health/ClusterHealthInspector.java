@@ -10,14 +10,14 @@ import static io.castellan.server.console.health.ClusterProblemKind.NO_QUORUM;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
-import io.castellan.server.console.client.ClusterAuthorizedOperations;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.EnsembleStatus;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.ZooKeeperSession;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
 import io.castellan.server.console.history.ClusterMetricHistory;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterAuthorizedOperations;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.EnsembleStatus;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.ZooKeeperSession;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -65,7 +65,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
    * Runs the health checks and returns a snapshot of the cluster's health.
    *
    * @param kafka the user's client, or null if the console shows only ZooKeeper
-   * @throws ConsoleException if Kafka no longer accepts the user's credentials
+   * @throws OperationException if Kafka no longer accepts the user's credentials
    */
   public ClusterHealthSnapshot inspect(@Nullable KafkaClusterClient kafka) {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
@@ -80,7 +80,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
         mayDescribeCluster = ClusterAuthorizedOperations.fetch(kafka).describe();
       }
       return withKafka(kafka, metadata, mayDescribeCluster);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() == 401 && cluster.config().requiresLogin()) {
         throw e;
       }
@@ -225,7 +225,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
                 ClusterProblemKind.VOTER_BEHIND));
       }
       return quorum;
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       String reason =
           e.status() == 501
               ? "The cluster uses ZooKeeper. Start the console with --zookeeper to see it."
@@ -260,7 +260,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
       }
       usages.addAll(stateProbe.remote(zooKeeper, status.members(), skipped));
       return EnsembleHealth.of(status);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       skipped.add(
           new SkippedHealthCheck("ZooKeeper", e.getMessage(), NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
       return null;

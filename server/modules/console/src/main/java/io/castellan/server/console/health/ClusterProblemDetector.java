@@ -8,8 +8,6 @@ import static io.castellan.server.text.NumberAndTimeFormatter.duration;
 import static io.castellan.server.text.NumberAndTimeFormatter.number;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.PartitionHealth;
-import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.groups.GroupType;
 import io.castellan.server.console.groups.GroupUrlParameters;
 import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
@@ -18,6 +16,8 @@ import io.castellan.server.console.health.ClusterProblem.Severity;
 import io.castellan.server.health.StopRule;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
+import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.client.PartitionHealth;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

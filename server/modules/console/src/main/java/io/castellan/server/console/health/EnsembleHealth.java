@@ -1,8 +1,8 @@
 package io.castellan.server.console.health;
 
-import io.castellan.server.console.client.EnsembleMember;
-import io.castellan.server.console.client.EnsembleStatus;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.client.EnsembleMember;
+import io.castellan.server.ops.client.EnsembleStatus;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

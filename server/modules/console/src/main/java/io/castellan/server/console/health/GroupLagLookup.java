@@ -5,12 +5,12 @@ import static io.castellan.server.console.health.ClusterProblemKind.HIGH_LAG;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.console.client.DescribePermissionChecker;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.ClusterMetricSample;
 import io.castellan.server.console.history.GrowingLag;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.DescribePermissionChecker;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,7 +62,7 @@ final class GroupLagLookup {
     if (Objects.requireNonNull(config.kafka()).restrictsAccess()) {
       try {
         groups = DescribePermissionChecker.describableGroups(kafka, groups);
-      } catch (ConsoleException e) {
+      } catch (OperationException e) {
         skipped.add(new SkippedHealthCheck("Lag", e.getMessage(), HIGH_LAG, GROWING_LAG));
         return null;
       }

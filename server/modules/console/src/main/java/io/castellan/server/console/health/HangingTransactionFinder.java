@@ -6,16 +6,16 @@ import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeTransactions;
 import io.castellan.kafka.protocol.message.ListTransactions;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ConfigResource;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -119,7 +119,7 @@ final class HangingTransactionFinder {
           found.retainAll(idleTransactions(kafka, open, idleSinceMs, gaps::add));
         }
       }
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       return new Result(
           List.of(), e.getMessage(), true, Clock.SYSTEM.monotonicMs() + SHORT_CACHE_MS);
     }
@@ -214,7 +214,7 @@ final class HangingTransactionFinder {
   }
 
   private static void fail(String brokerFailure) {
-    throw ConsoleException.unavailable(brokerFailure);
+    throw OperationException.unavailable(brokerFailure);
   }
 
   private static long maxTimeoutMs(KafkaClusterClient kafka, int brokerId) {
@@ -224,7 +224,7 @@ final class HangingTransactionFinder {
           return Long.parseLong(entry.value().strip());
         }
       }
-    } catch (ConsoleException notPermitted) {
+    } catch (OperationException notPermitted) {
       // The user may lack DescribeConfigs permission. Continue the search for hanging transactions
       // with the default transaction.max.timeout.ms.
     }
@@ -279,7 +279,7 @@ final class HangingTransactionFinder {
    * Returns those of the suspected hanging transactions that no transaction coordinator knows
    * about.
    *
-   * @throws ConsoleException if a coordinator does not respond, because the result would then be
+   * @throws OperationException if a coordinator does not respond, because the result would then be
    *     unreliable
    */
   private static List<HangingTransaction> unknownToCoordinators(

@@ -4,9 +4,9 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -30,7 +30,7 @@ public record KraftStatus(
 
   static KraftStatus fetch(KafkaClusterClient kafka, MetadataQuorumProbe probe) {
     if (!kafka.supports(ApiKey.DESCRIBE_QUORUM)) {
-      throw new ConsoleException(
+      throw new OperationException(
           501, "This cluster keeps its metadata in ZooKeeper, so it has no metadata quorum.");
     }
     // These come first, because a DescribeQuorum without a leader holds up its connection.

@@ -3,12 +3,12 @@ package io.castellan.server.console.health;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.health.QuorumView;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -32,12 +32,12 @@ final class MetadataQuorumProbe {
    * Returns the state of the KRaft metadata quorum, or null if it has no leader.
    *
    * @param reachable the ids of brokers that are known to respond
-   * @throws ConsoleException if the state is not known; its HTTP status is 501 if the cluster runs
-   *     in ZooKeeper mode
+   * @throws OperationException if the state is not known; its HTTP status is 501 if the cluster
+   *     runs in ZooKeeper mode
    */
   @Nullable QuorumHealth describe(KafkaClusterClient kafka, List<Integer> reachable) {
     if (reachable.isEmpty()) {
-      throw ConsoleException.unavailable("No broker responds at its advertised address.");
+      throw OperationException.unavailable("No broker responds at its advertised address.");
     }
     if (Clock.SYSTEM.monotonicMs() < retryAtMs) {
       return null;
@@ -49,7 +49,7 @@ final class MetadataQuorumProbe {
     DescribeQuorum.Response response;
     try {
       response = KafkaClusterClient.await(BrokerReachabilityProbe.withTimeout(request));
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (request.isDone()) {
         throw e;
       }
@@ -77,7 +77,7 @@ final class MetadataQuorumProbe {
                       new DescribeCluster.Request(false, brokers, true),
                       DescribeCluster.Response.class)
                   .since(2));
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() == 501) {
         return null;
       }
@@ -93,7 +93,7 @@ final class MetadataQuorumProbe {
 
   /**
    * Returns whether the error code means that the quorum has no leader. Any other error is thrown
-   * as a {@link ConsoleException}.
+   * as a {@link OperationException}.
    */
   private static boolean meansNoLeader(short errorCode, @Nullable String message) {
     ErrorCode error = ErrorCode.forCode(errorCode);

@@ -2,11 +2,11 @@ package io.castellan.server.console.health;
 
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionHealth;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.PartitionHealth;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -61,7 +61,7 @@ final class MinIsrLookup {
           }
         }
       }
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       reason = e.getMessage();
     }
     if (values.size() < resources.size()) {

@@ -1,6 +1,6 @@
 package io.castellan.server.console.health;
 
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.List;
 
 /** A check that did not run, or ran only in part, so that problems may have gone undetected. */

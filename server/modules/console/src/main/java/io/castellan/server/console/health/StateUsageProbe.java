@@ -1,13 +1,13 @@
 package io.castellan.server.console.health;
 
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.client.EnsembleMember;
-import io.castellan.server.console.client.FourLetterWordClient.Response;
-import io.castellan.server.console.client.LocalZooKeeper;
-import io.castellan.server.console.client.ZooKeeperSession;
-import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
+import io.castellan.server.ops.LocalServerStatusProvider;
+import io.castellan.server.ops.client.EnsembleMember;
+import io.castellan.server.ops.client.FourLetterWordClient.Response;
+import io.castellan.server.ops.client.LocalZooKeeper;
+import io.castellan.server.ops.client.ZooKeeperSession;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,11 +3,11 @@ package io.castellan.server.console.history;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.ConsoleMetricHistoryConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -256,7 +256,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
       return;
     }
     String reason =
-        e instanceof ConsoleException refused
+        e instanceof OperationException refused
             ? refused.getMessage()
             : "The server's log has the details.";
     // Do not log the failure while a local server is not ready, for example during shutdown. That

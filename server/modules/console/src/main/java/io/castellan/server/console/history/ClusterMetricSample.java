@@ -1,7 +1,7 @@
 package io.castellan.server.console.history;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.LogDirUsage;
+import io.castellan.server.ops.client.LogDirUsage;
 import java.util.List;
 import java.util.Map;
 

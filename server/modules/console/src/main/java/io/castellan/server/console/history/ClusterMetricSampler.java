@@ -2,13 +2,13 @@ package io.castellan.server.console.history;
 
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.ClusterAuthorizedOperations;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.LogDirUsage;
-import io.castellan.server.console.client.PartitionHealth;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterAuthorizedOperations;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.LogDirUsage;
+import io.castellan.server.ops.client.PartitionHealth;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -62,14 +62,15 @@ final class ClusterMetricSampler {
    * Takes a sample of the cluster's metrics. Values that are unreliable because a request failed
    * are omitted, and appear as gaps in the charts.
    *
-   * @throws ConsoleException if no broker responds
+   * @throws OperationException if no broker responds
    */
   Result sample(long nowMs) {
     Metadata.Response metadata = kafka.allMetadata();
     List<Integer> brokerIds =
         metadata.brokers().stream().map(Metadata.Response.Broker::nodeId).toList();
     if (brokerIds.isEmpty()) {
-      throw ConsoleException.unavailable("The broker has not received the cluster's metadata yet.");
+      throw OperationException.unavailable(
+          "The broker has not received the cluster's metadata yet.");
     }
     boolean mayDescribeCluster = !restricted || ClusterAuthorizedOperations.fetch(kafka).describe();
     List<String> warnings = new ArrayList<>();

@@ -1,10 +1,10 @@
 package io.castellan.server.console.history;
 
-import io.castellan.server.console.client.DescribePermissionChecker;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.DescribePermissionChecker;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,7 +39,7 @@ final class MetricChartAuthorizer {
   /**
    * Fails unless the viewer may describe everything that the query names.
    *
-   * @throws ConsoleException with status 403, or 404 for a topic that does not exist
+   * @throws OperationException with status 403, or 404 for a topic that does not exist
    */
   static void authorize(UserSession session, MetricChartQuery query) {
     KafkaClusterClient kafka = session.kafka();
@@ -49,7 +49,7 @@ final class MetricChartAuthorizer {
     String group = query.group();
     if (group != null
         && DescribePermissionChecker.describableGroups(kafka, List.of(group)).isEmpty()) {
-      throw ConsoleException.forbidden("This chart needs Describe permission on the group.");
+      throw OperationException.forbidden("This chart needs Describe permission on the group.");
     }
     boolean needsCluster =
         switch (query.metric()) {
@@ -58,7 +58,7 @@ final class MetricChartAuthorizer {
           default -> true;
         };
     if (needsCluster && !session.clusterPermissions().describe()) {
-      throw ConsoleException.forbidden("This chart needs Describe permission on the cluster.");
+      throw OperationException.forbidden("This chart needs Describe permission on the cluster.");
     }
   }
 

@@ -1,7 +1,7 @@
 package io.castellan.server.console.history;
 
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;

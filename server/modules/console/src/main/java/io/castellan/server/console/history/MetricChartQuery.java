@@ -1,7 +1,7 @@
 package io.castellan.server.console.history;
 
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,18 +30,18 @@ public record MetricChartQuery(
   /** Rejects parameters that do not apply to the metric. */
   void validate() {
     if (topic != null && !metric.isPerTopic()) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "topic applies only to records_in, bytes_in, records_out, bytes_out, size and lag.");
     }
     if (group != null && !metric.isPerGroup()) {
-      throw ConsoleException.badRequest("group applies only to lag and records_out.");
+      throw OperationException.badRequest("group applies only to lag and records_out.");
     }
     if (broker != null && (metric != ChartedMetric.SIZE || topic != null)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "broker applies only to size, and not together with topic.");
     }
     if (group != null && group.length() > MAX_NAME_LENGTH) {
-      throw ConsoleException.badRequest("group is too long.");
+      throw OperationException.badRequest("group is too long.");
     }
   }
 
@@ -53,7 +53,7 @@ public record MetricChartQuery(
   public static long parseRange(String range) {
     Matcher parts = RANGE.matcher(range);
     if (!parts.matches()) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "range must be a number of minutes, hours or days, such as 30m, 6h or 15d.");
     }
     TimeUnit unit =

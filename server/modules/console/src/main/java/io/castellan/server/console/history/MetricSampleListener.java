@@ -1,6 +1,6 @@
 package io.castellan.server.console.history;
 
-import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaClusterClient;
 
 /** Receives the result of each attempt to sample the cluster, on the sampler's thread. */
 public interface MetricSampleListener {

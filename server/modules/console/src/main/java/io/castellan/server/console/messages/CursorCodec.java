@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -55,8 +55,8 @@ final class CursorCodec {
     return positions;
   }
 
-  private static ConsoleException invalid() {
-    return ConsoleException.badRequest(
+  private static OperationException invalid() {
+    return OperationException.badRequest(
         "cursor is not valid. Use the cursor of the previous response, or none.");
   }
 
@@ -77,7 +77,8 @@ final class CursorCodec {
   private synchronized String load(String cursor) {
     String pairs = leastRecentlyUsedFirst.get(cursor);
     if (pairs == null) {
-      throw new ConsoleException(410, "This cursor has expired. Start again from the first page.");
+      throw new OperationException(
+          410, "This cursor has expired. Start again from the first page.");
     }
     return pairs;
   }

@@ -2,7 +2,7 @@ package io.castellan.server.console.messages;
 
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.TimestampType;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.web.ApiJson;
 import io.castellan.server.kafkaclient.KeyPartitioner;
+import io.castellan.server.ops.ApiJson;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -45,7 +45,7 @@ public enum FieldEncoding {
   byte[] encode(String field, String text) {
     byte[] bytes = tryEncode(text);
     if (bytes == null) {
-      throw ConsoleException.badRequest(field + " is not " + expectation + ".");
+      throw OperationException.badRequest(field + " is not " + expectation + ".");
     }
     return bytes;
   }

@@ -18,7 +18,7 @@ import dev.cel.runtime.CelStandardFunctions;
 import dev.cel.runtime.CelStandardFunctions.StandardFunction;
 import dev.cel.runtime.CelVariableResolver;
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.regex.CostLimitedRegex;
 import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.InvalidSchemaException;
@@ -113,14 +113,14 @@ final class FilterExpression {
       program = runtime.createProgram(COMPILER.compile(source).getAst());
     } catch (CelValidationException e) {
       CelIssue issue = e.getErrors().get(0);
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "The expression is not valid at character "
               + Math.max(1, issue.getSourceLocation().getColumn() + 1)
               + ": "
               + issue.getMessage().replace(" (in container '')", "")
               + ". An example is value.status == \"FAILED\" && value.total > 100.");
     } catch (CelEvaluationException e) {
-      throw ConsoleException.badRequest("The expression is not supported: " + e.getMessage());
+      throw OperationException.badRequest("The expression is not supported: " + e.getMessage());
     }
   }
 

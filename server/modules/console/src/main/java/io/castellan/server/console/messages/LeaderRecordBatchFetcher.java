@@ -4,16 +4,16 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ResponseTooLargeException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.TopicCalls.From;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.ResponseTooLargeException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -167,7 +167,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
         results.put(read.partition(), new Result(List.of(batch), null));
       }
       return;
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() != 503) {
         throw e;
       }

@@ -1,8 +1,8 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +46,7 @@ public record MessageBrowserPage(
     RecordFilter filter;
     try {
       filter = RecordFilter.of(query, decoder.timer());
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       return new Outcome(
           null, e.getMessage(), session.kafka().topic(query.topic()).partitions().size());
     }

@@ -1,9 +1,9 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.OffsetTimestampParser;
-import io.castellan.server.console.common.UrlBuilder;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OffsetTimestampParser;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.UrlBuilder;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -68,13 +68,13 @@ public record MessageBrowserQuery(
   /** Rejects invalid query parameters, such as a negative offset. */
   public MessageBrowserQuery {
     if (from == Start.OFFSET && offset == null) {
-      throw ConsoleException.badRequest("offset is required to read from an offset.");
+      throw OperationException.badRequest("offset is required to read from an offset.");
     }
     if (from == Start.TIME && time == null) {
-      throw ConsoleException.badRequest("time is required to read from a time.");
+      throw OperationException.badRequest("time is required to read from a time.");
     }
     if (offset != null && offset < 0) {
-      throw ConsoleException.badRequest("offset must not be negative.");
+      throw OperationException.badRequest("offset must not be negative.");
     }
     if (time != null) {
       OffsetTimestampParser.parse(time);
@@ -84,12 +84,12 @@ public record MessageBrowserQuery(
     }
     if (Stream.of(exactKey, where)
         .anyMatch(text -> text != null && text.length() > MAX_EXPRESSION_CHARS)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "An expression or an exact key has at most " + MAX_EXPRESSION_CHARS + " characters.");
     }
     if (Stream.of(key, value, header, regex)
         .anyMatch(text -> text != null && text.length() > MAX_FILTER_CHARS)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "A filter has at most " + MAX_FILTER_CHARS + " characters.");
     }
   }
@@ -173,7 +173,7 @@ public record MessageBrowserQuery(
 
   int limitOr(int defaultLimit, int maxLimit) {
     if (limit != null && (limit < 1 || limit > maxLimit)) {
-      throw ConsoleException.badRequest("limit must be from 1 to " + maxLimit + ".");
+      throw OperationException.badRequest("limit must be from 1 to " + maxLimit + ".");
     }
     return limit == null ? defaultLimit : limit;
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.web.ApiJson;
+import io.castellan.server.ops.ApiJson;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;

@@ -1,11 +1,11 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.topics.TopicGuard;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.ops.UrlBuilder;
 import java.util.Locale;
 
 /** The pages and API endpoints for browsing, searching, producing and exporting records. */

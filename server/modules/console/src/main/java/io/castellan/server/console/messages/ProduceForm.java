@@ -1,9 +1,9 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.ParsedSchema;
 import java.nio.ByteBuffer;
@@ -76,7 +76,7 @@ public record ProduceForm(
     if (record.problem() != null
         || record.isTruncated()
         || !record.headers().stream().allMatch(ProduceForm::hasPlainName)) {
-      throw new ConsoleException(
+      throw new OperationException(
           422,
           "This record is too large to edit, or has a header whose name the form cannot hold.");
     }
@@ -131,7 +131,7 @@ public record ProduceForm(
             null,
             registry.pretty(registry.version(subject, null).schema()));
       }
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       // The topic has no such subject, or the registry is down. The other formats still work.
     }
     return Field.of("", FieldEncoding.TEXT);

@@ -1,13 +1,13 @@
 package io.castellan.server.console.messages;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.schemas.SchemaLabels;
-import io.castellan.server.console.topics.InternalTopics;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.json.JsonMappers;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.topics.InternalTopics;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.ParsedSchema;
@@ -199,7 +199,7 @@ final class RecordDecoder {
     }
     try {
       return id instanceof UUID guid ? registry.schema(guid) : registry.schema((int) id);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (lookupFailures.size() >= MAX_REMEMBERED_FAILURES) {
         lookupFailures.clear();
       }

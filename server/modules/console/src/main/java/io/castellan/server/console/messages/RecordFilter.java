@@ -1,7 +1,7 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.regex.CostLimitedRegex;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -103,7 +103,7 @@ final class RecordFilter {
   private static CostLimitedRegex compile(String pattern) {
     CostLimitedRegex regex = CostLimitedRegex.compile(pattern);
     if (regex == null) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "The regular expression is not valid, or repeats too much. Its syntax is RE2's, which has no lookaround and no backreferences.");
     }
     return regex;

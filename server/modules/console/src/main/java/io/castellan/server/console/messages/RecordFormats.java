@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.ops.UrlBuilder;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -5,15 +5,15 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KeyPartitioner;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.InvalidDataException;
 import io.netty.buffer.ByteBuf;
@@ -57,7 +57,7 @@ final class RecordProducer {
           @Nullable FieldEncoding headerEncoding) {
     NewMessage {
       if (tombstone && value != null) {
-        throw ConsoleException.badRequest(
+        throw OperationException.badRequest(
             "A tombstone has no value. Remove the value, or do not send a tombstone.");
       }
     }
@@ -125,7 +125,7 @@ final class RecordProducer {
         SingleKafkaRecordReader.readStored(
             reader, session, input.topic(), input.partition(), input.offset());
     if (record.isTruncated()) {
-      throw new ConsoleException(
+      throw new OperationException(
           422, "The record has more headers than the console reads, so it cannot copy it.");
     }
     boolean staysInPartition = input.toPartition() == null && input.target().equals(input.topic());
@@ -166,7 +166,7 @@ final class RecordProducer {
     int partition = chosenPartition != null ? chosenPartition : choosePartition(topic, key);
     int leader = TopicOffsets.partitionOf(topic, partition).leaderId();
     if (leader < 0) {
-      throw ConsoleException.unavailable(
+      throw OperationException.unavailable(
           "Partition " + partition + " has no leader. Check the brokers.");
     }
     var call = TopicCalls.produce(name, partition, batch, ClusterClient.ADMIN_TIMEOUT_MS);
@@ -208,14 +208,14 @@ final class RecordProducer {
             .limit(MAX_HEADERS + 1)
             .toList();
     if (lines.size() > MAX_HEADERS) {
-      throw ConsoleException.badRequest("The console sends at most " + MAX_HEADERS + " headers.");
+      throw OperationException.badRequest("The console sends at most " + MAX_HEADERS + " headers.");
     }
     List<RecordHeader> headers = new ArrayList<>();
     for (String line : lines) {
       String[] parts = line.split("=", 2);
       String field = "Header " + (headers.size() + 1);
       if (parts[0].isBlank()) {
-        throw ConsoleException.badRequest(field + " has no name. Write it as name=value.");
+        throw OperationException.badRequest(field + " has no name. Write it as name=value.");
       }
       headers.add(
           new RecordHeader(
@@ -241,7 +241,7 @@ final class RecordProducer {
     try {
       return Framing.frame(id, registry.schema(id).encode(json, message));
     } catch (InvalidDataException e) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "The " + field + " does not match schema " + id + ". " + e.getMessage());
     }
   }

@@ -1,9 +1,9 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.FileDownloadResponse;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +58,7 @@ public final class SingleKafkaRecordReader {
             RecordDecoder.none(),
             RecordScanLimiter.MAX_RECORD_BYTES);
     if (record.problem() != null) {
-      throw new ConsoleException(422, record.problem());
+      throw new OperationException(422, record.problem());
     }
     return record;
   }
@@ -70,7 +70,7 @@ public final class SingleKafkaRecordReader {
     String part = input.part().name().toLowerCase(Locale.ROOT);
     ScanEntry.Field field = input.part() == Part.KEY ? record.key() : record.value();
     if (field == null) {
-      throw ConsoleException.notFound("The " + part + " of this record is null.");
+      throw OperationException.notFound("The " + part + " of this record is null.");
     }
     return new FileDownloadResponse(
         input.topic() + "-" + input.partition() + "-" + input.offset() + "-" + part + ".bin",

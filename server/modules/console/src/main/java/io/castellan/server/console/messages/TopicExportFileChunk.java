@@ -1,7 +1,7 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.List;
 
 /** One part of an export file. The client requests the parts in turn and concatenates them. */

@@ -1,10 +1,10 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.OffsetTimestampParser;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.OffsetTimestampParser;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -178,17 +178,18 @@ final class TopicMessageReader {
       int maxFieldBytes) {
     TopicOffsets offsets = TopicOffsets.fetch(kafka, topic, partition);
     if (offsets.available().isEmpty()) {
-      throw ConsoleException.unavailable(
+      throw OperationException.unavailable(
           "Partition " + partition + " has no available leader. Check the brokers.");
     }
     TopicOffsets.Bounds bounds = offsets.available().get(0);
     String absent = "Partition " + partition + " has no record at offset " + offset + ". ";
     if (offset < bounds.logStartOffset()) {
-      throw ConsoleException.notFound(
+      throw OperationException.notFound(
           absent + "Its log starts at offset " + bounds.logStartOffset() + ".");
     }
     if (offset >= bounds.highWatermark()) {
-      throw ConsoleException.notFound(absent + "Its end offset is " + bounds.highWatermark() + ".");
+      throw OperationException.notFound(
+          absent + "Its end offset is " + bounds.highWatermark() + ".");
     }
     TopicScanResult scan =
         scan(
@@ -199,10 +200,10 @@ final class TopicMessageReader {
             new TopicScanOptions(false, RecordFilter.ALL, decoder, true, 1, maxFieldBytes));
     String error = scan.errors().get(partition);
     if (error != null) {
-      throw ConsoleException.unavailable(error);
+      throw OperationException.unavailable(error);
     }
     if (scan.records().isEmpty()) {
-      throw ConsoleException.notFound(
+      throw OperationException.notFound(
           absent + "Compaction has removed it, or it is a transaction marker.");
     }
     return scan.records().get(0);
@@ -215,12 +216,12 @@ final class TopicMessageReader {
       TopicScanOptions options) {
     try {
       if (!scans.tryAcquire(MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
-        throw ConsoleException.unavailable(
+        throw OperationException.unavailable(
             "The console is busy with other searches. Try again in a moment.");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw ConsoleException.unavailable("The console is shutting down.");
+      throw OperationException.unavailable("The console is shutting down.");
     }
     try {
       return TopicScanResult.run(

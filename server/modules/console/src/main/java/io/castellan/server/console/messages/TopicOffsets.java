@@ -1,11 +1,11 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -86,7 +86,7 @@ record TopicOffsets(
         .findAny()
         .orElseThrow(
             () ->
-                ConsoleException.notFound(
+                OperationException.notFound(
                     "Topic "
                         + topic.name()
                         + " has no partition "

@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 
 /**
  * The progress of one console request that scans a topic. Progress is counted in offsets, not

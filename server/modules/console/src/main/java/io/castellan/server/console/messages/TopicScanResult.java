@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -73,7 +73,7 @@ record TopicScanResult(
     while (records.size() < options.limit()) {
       if (!waiting.isEmpty() && !(advanced && (budget.isOutOfBytes() || budget.isOutOfTime()))) {
         if (!advanced && ++rounds > MAX_ROUNDS_WITHOUT_PROGRESS) {
-          throw ConsoleException.unavailable(
+          throw OperationException.unavailable(
               "The broker returns no complete record batch. Check its log.");
         }
         advanced = fetchRound(source, waiting, budget, advanced);

@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -46,7 +46,7 @@ final class WorkTimer {
   void check() {
     lap(true);
     if (spentNanos > TimeUnit.SECONDS.toNanos(HARD_SECONDS)) {
-      throw new ConsoleException(
+      throw new OperationException(
           422,
           "The search was stopped, because one record batch took more than "
               + HARD_SECONDS

@@ -7,7 +7,7 @@ import io.castellan.server.console.health.ClusterHealthSnapshot;
 import io.castellan.server.console.health.ClusterProblem;
 import io.castellan.server.console.health.ClusterProblemKind;
 import io.castellan.server.console.health.SampledGroupLag;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

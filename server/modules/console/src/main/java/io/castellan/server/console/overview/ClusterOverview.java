@@ -7,7 +7,7 @@ import io.castellan.server.console.health.ClusterProblem;
 import io.castellan.server.console.health.ClusterProblemKind;
 import io.castellan.server.console.health.EnsembleHealth;
 import io.castellan.server.console.health.SkippedHealthCheck;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;

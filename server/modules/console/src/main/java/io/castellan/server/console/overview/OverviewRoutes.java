@@ -1,8 +1,6 @@
 package io.castellan.server.console.overview;
 
 import io.castellan.server.console.alerts.AlertMonitor;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.common.AmqpLoginException;
 import io.castellan.server.console.health.AmqpHealth;
 import io.castellan.server.console.health.ClusterHealthInspector;
 import io.castellan.server.console.health.ClusterHealthSnapshot;
@@ -14,6 +12,8 @@ import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.AmqpLoginException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.castellan.server.console.schemas;
 
 import io.castellan.server.config.HttpUrl;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.http.HttpApi;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +24,7 @@ public final class RegistryAccess {
   private final SchemaCache cache = new SchemaCache(System::nanoTime);
   private volatile @Nullable Outage outage;
 
-  private record Outage(ConsoleException failure, long sinceNanos) {}
+  private record Outage(OperationException failure, long sinceNanos) {}
 
   public RegistryAccess(ClusterConnectionConfig cluster) {
     this.cluster = cluster;
@@ -39,7 +39,7 @@ public final class RegistryAccess {
     HttpUrl url = cluster.config().registryUrl();
     HttpApi api = url == null ? cluster.servers().schemaRegistry() : new RemoteRegistry(url);
     if (api == null) {
-      throw ConsoleException.notFound(
+      throw OperationException.notFound(
           "No schema registry is configured. Set castellan.schema.registry.listener to run one, or"
               + " castellan.console.schema.registry.url to use another.");
     }
@@ -69,8 +69,8 @@ public final class RegistryAccess {
     try {
       return api.call(request);
     } catch (IOException e) {
-      ConsoleException failure =
-          ConsoleException.unavailable(
+      OperationException failure =
+          OperationException.unavailable(
               "The schema registry did not respond (" + e.getMessage() + ").");
       if (System.nanoTime() - startNanos > SLOW_NANOS) {
         outage = new Outage(failure, System.nanoTime());

@@ -2,12 +2,12 @@ package io.castellan.server.console.schemas;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.UrlBuilder;
-import io.castellan.server.console.web.ApiJson;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.json.JsonFactories;
 import io.castellan.server.json.JsonMappers;
+import io.castellan.server.ops.ApiJson;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.ParsedSchema;
 import io.castellan.server.schemas.SchemaLimits;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Calls Confluent's schema registry API as one user, for one console request. The methods block,
- * and fail with a {@link ConsoleException} that has the registry's reason.
+ * and fail with a {@link OperationException} that has the registry's reason.
  */
 public final class RegistryClient {
   /** The time after which a console request makes no further call. */
@@ -141,7 +141,8 @@ public final class RegistryClient {
     if (schema == null) {
       long charsBefore = receivedChars;
       if (loadNanos > MAX_LOAD_NANOS) {
-        throw ConsoleException.unavailable("The records have too many large schemas for one page.");
+        throw OperationException.unavailable(
+            "The records have too many large schemas for one page.");
       }
       long startNanos = System.nanoTime();
       try {
@@ -165,7 +166,7 @@ public final class RegistryClient {
             return found == null ? null : schemaText(found);
           });
     } catch (InvalidSchemaException e) {
-      throw new ConsoleException(422, sentence("The schema is not valid: " + e.getMessage()));
+      throw new OperationException(422, sentence("The schema is not valid: " + e.getMessage()));
     }
   }
 
@@ -173,7 +174,7 @@ public final class RegistryClient {
   public String pretty(SchemaText schema) {
     try {
       return parse(schema).pretty();
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       return schema.text();
     }
   }
@@ -182,7 +183,7 @@ public final class RegistryClient {
     String type = found.path("schemaType").asText("AVRO");
     if (!found.path("schema").isTextual()
         || Stream.of(SchemaType.values()).noneMatch(known -> known.name().equals(type))) {
-      throw new ConsoleException(
+      throw new OperationException(
           502, "The schema registry's response has no Avro, Protobuf or JSON schema.");
     }
     return new SchemaText(
@@ -203,7 +204,7 @@ public final class RegistryClient {
   private static String path(Object... segments) {
     // A proxy would resolve these, and so reach another path with the console's credentials.
     if (Stream.of(segments).anyMatch(List.of("", ".", "..")::contains)) {
-      throw ConsoleException.badRequest("A subject named \".\" or \"..\" cannot be addressed.");
+      throw OperationException.badRequest("A subject named \".\" or \"..\" cannot be addressed.");
     }
     return UrlBuilder.path(segments);
   }
@@ -211,7 +212,7 @@ public final class RegistryClient {
   private @Nullable JsonNode find(String path, @Nullable String body) {
     try {
       return call(path, body);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() != 404) {
         throw e;
       }
@@ -221,7 +222,7 @@ public final class RegistryClient {
 
   private JsonNode call(String path, @Nullable String body) {
     if (spentNanos > MAX_NANOS) {
-      throw ConsoleException.unavailable("The schema registry took too long for this page.");
+      throw OperationException.unavailable("The schema registry took too long for this page.");
     }
     long startNanos = System.nanoTime();
     HttpApi.Response response = transport.send(path, body);
@@ -234,20 +235,20 @@ public final class RegistryClient {
           response.status(), json.path("message").asText("HTTP status " + response.status()));
     }
     if (!json.isContainerNode()) {
-      throw new ConsoleException(
+      throw new OperationException(
           502, "The schema registry's response is not JSON, or is too large.");
     }
     return json;
   }
 
-  private static ConsoleException failure(int status, String message) {
+  private static OperationException failure(int status, String message) {
     String reason = sentence(SchemaLimits.abbreviate(message));
     return switch (status) {
       // A 401 of the console's own would end the user's session.
-      case 401, 403 -> ConsoleException.forbidden("The schema registry refused this: " + reason);
+      case 401, 403 -> OperationException.forbidden("The schema registry refused this: " + reason);
       case 400, 404, 409, 413, 422 ->
-          new ConsoleException(status, "The schema registry says: " + reason);
-      default -> ConsoleException.unavailable("The schema registry failed: " + reason);
+          new OperationException(status, "The schema registry says: " + reason);
+      default -> OperationException.unavailable("The schema registry failed: " + reason);
     };
   }
 

@@ -1,6 +1,6 @@
 package io.castellan.server.console.schemas;
 
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.schemas.SchemaLimits;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaText;

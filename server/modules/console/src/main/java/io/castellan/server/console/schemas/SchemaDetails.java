@@ -1,7 +1,7 @@
 package io.castellan.server.console.schemas;
 
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaText;
 import io.castellan.server.schemas.SchemaType;
@@ -24,7 +24,7 @@ public record SchemaDetails(
     List<String> warnings = List.of();
     try {
       usages = registry.usages(input.id());
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       warnings = List.of(e.getMessage());
     }
     return new SchemaDetails(

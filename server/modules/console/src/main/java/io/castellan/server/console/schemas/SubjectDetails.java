@@ -1,7 +1,7 @@
 package io.castellan.server.console.schemas;
 
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaType;
 import java.util.List;
@@ -28,7 +28,7 @@ public record SubjectDetails(
     String level;
     try {
       level = registry.compatibilityLevel(input.subject());
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       level = null; // It needs a permission of its own, and the page is of use without it.
     }
     return new SubjectDetails(

@@ -1,8 +1,8 @@
 package io.castellan.server.console.schemas;
 
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.schemas.SchemaType;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -49,7 +49,7 @@ public record SubjectList(ListPage<Subject> subjects, List<String> warnings) {
         return new Subject(name, latest.schema().type(), latest.version(), latest.id());
       }
       warnings.add("The schema registry is too slow to describe every subject on this page.");
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       warnings.add(e.getMessage());
     }
     return new Subject(name, null, null, null);

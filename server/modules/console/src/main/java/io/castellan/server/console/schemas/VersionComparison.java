@@ -1,7 +1,7 @@
 package io.castellan.server.console.schemas;
 
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.schemas.CompatibilityLevel;
 import io.castellan.server.schemas.Incompatibility;
 import io.castellan.server.schemas.InvalidSchemaException;
@@ -49,7 +49,7 @@ public record VersionComparison(
           reasons(CompatibilityLevel.BACKWARD, later, earlier),
           reasons(CompatibilityLevel.FORWARD, later, earlier),
           null);
-    } catch (ConsoleException | InvalidSchemaException e) {
+    } catch (OperationException | InvalidSchemaException e) {
       List<LineDiff.Line> lines = LineDiff.of(from.schema().text(), to.schema().text());
       return new VersionComparison(
           versions, from.version(), to.version(), lines, List.of(), List.of(), e.getMessage());

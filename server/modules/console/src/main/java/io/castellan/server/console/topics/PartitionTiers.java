@@ -1,13 +1,13 @@
 package io.castellan.server.console.topics;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ConfigResource;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +68,7 @@ public record PartitionTiers(
           .anyMatch(
               key ->
                   key.name().equals("remote.storage.enable") && Boolean.parseBoolean(key.value()));
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       return null;
     }
   }

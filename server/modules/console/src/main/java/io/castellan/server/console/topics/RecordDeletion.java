@@ -3,13 +3,13 @@ package io.castellan.server.console.topics;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DeleteRecords;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,11 +45,11 @@ record RecordDeletion(
             : " Emptied " + NumberAndTimeFormatter.count(emptied, "other partition") + ".";
     try {
       results.forEach(input::check);
-    } catch (ConsoleException e) {
-      throw new ConsoleException(e.status(), e.getMessage() + inPart);
+    } catch (OperationException e) {
+      throw new OperationException(e.status(), e.getMessage() + inPart);
     }
     if (!failures.isEmpty()) {
-      throw ConsoleException.unavailable(failures.get(0) + inPart);
+      throw OperationException.unavailable(failures.get(0) + inPart);
     }
     return "Emptied " + input.subject() + ".";
   }
@@ -63,7 +63,7 @@ record RecordDeletion(
         continue;
       }
       if (candidate.leaderId() < 0) {
-        throw ConsoleException.conflict(
+        throw OperationException.conflict(
             "Partition " + index + " of topic " + topic + " has no leader. Nothing was deleted.");
       }
       byLeader
@@ -71,7 +71,7 @@ record RecordDeletion(
           .add(new DeleteRecords.Request.Partition(index, HIGH_WATERMARK));
     }
     if (byLeader.isEmpty()) {
-      throw ConsoleException.notFound("Topic " + topic + " has no partition " + partition + ".");
+      throw OperationException.notFound("Topic " + topic + " has no partition " + partition + ".");
     }
     Map<Integer, KafkaCall<?, DeleteRecords.Response>> calls = new TreeMap<>();
     byLeader.forEach(

@@ -6,12 +6,12 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.CreatePartitions;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics;
-import io.castellan.server.console.client.ConfigUnits;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ConfigUnits;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ final class TopicAdminActions {
     NewTopic {
       name = name.strip();
       if (name.length() > 249) {
-        throw ConsoleException.badRequest("A topic name has at most 249 characters.");
+        throw OperationException.badRequest("A topic name has at most 249 characters.");
       }
     }
   }

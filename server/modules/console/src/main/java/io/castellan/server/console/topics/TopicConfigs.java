@@ -1,8 +1,8 @@
 package io.castellan.server.console.topics;
 
-import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.client.ConfigUnits;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.client.ConfigResource;
+import io.castellan.server.ops.client.ConfigUnits;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

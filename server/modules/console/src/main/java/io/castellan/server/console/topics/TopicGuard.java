@@ -3,13 +3,14 @@ package io.castellan.server.console.topics;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.ConfigResource;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.topics.InternalTopics;
 import io.netty.buffer.ByteBuf;
 import java.util.Set;
 import java.util.function.Function;
@@ -68,7 +69,7 @@ public final class TopicGuard {
     } else {
       return;
     }
-    throw ConsoleException.badRequest(
+    throw OperationException.badRequest(
         "Cannot %s internal topic %s: %s. If you intend that, use Kafka's command-line tools."
             .formatted(attempt, topic, loss));
   }
@@ -85,7 +86,7 @@ public final class TopicGuard {
       var call = TopicCalls.fetch(new TopicCalls.From(name, 0, 0, SAMPLE_BYTES));
       ByteBuf start = kafka.send(topic.partitions().get(0).leaderId(), call).batches();
       return REGISTRY_KEY.matcher(start.toString(ISO_8859_1)).find();
-    } catch (ConsoleException unreadable) {
+    } catch (OperationException unreadable) {
       return false;
     }
   }
@@ -94,7 +95,7 @@ public final class TopicGuard {
     try {
       return ConfigResource.topic(topic).describe(kafka).stream()
           .anyMatch(key -> key.name().equals("cleanup.policy") && "compact".equals(key.value()));
-    } catch (ConsoleException notPermitted) {
+    } catch (OperationException notPermitted) {
       return true;
     }
   }

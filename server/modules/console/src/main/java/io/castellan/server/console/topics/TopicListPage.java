@@ -1,16 +1,17 @@
 package io.castellan.server.console.topics;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.LogDirUsage;
-import io.castellan.server.console.client.PartitionHealth;
-import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.common.LocalServerStatusProvider;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.ops.LocalServerStatusProvider;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.LogDirUsage;
+import io.castellan.server.ops.client.PartitionHealth;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
+import io.castellan.server.ops.topics.InternalTopics;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.castellan.server.console.topics;
 
-import io.castellan.server.console.common.LocalServerStatusProvider;
-import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.ops.LocalServerStatusProvider;
+import io.castellan.server.ops.UrlBuilder;
 import java.util.List;
 
 /** The pages and API endpoints for topics. */

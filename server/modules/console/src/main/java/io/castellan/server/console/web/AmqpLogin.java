@@ -1,11 +1,11 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.AmqpLoginException;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.http.AuthorizationHeader;
+import io.castellan.server.ops.AmqpLoginException;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.ManagementClient;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +36,7 @@ record AmqpLogin(String user, String authorization) {
     }
     try {
       return header == null ? null : of(Authenticator.parse(header));
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       throw new AmqpLoginException("Send the AMQP user name and password as Basic credentials.");
     }
   }

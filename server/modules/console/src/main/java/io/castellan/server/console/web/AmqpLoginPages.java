@@ -1,7 +1,7 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.common.AmqpLoginException;
+import io.castellan.server.ops.AmqpLoginException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.util.Map;
 import java.util.Objects;
 import org.slf4j.Logger;

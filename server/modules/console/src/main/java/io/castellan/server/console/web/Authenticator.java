@@ -2,13 +2,13 @@ package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.KafkaClientFactory;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.UserSession.AcceptedLogin;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.KafkaClientFactory;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Base64;
@@ -173,7 +173,7 @@ public final class Authenticator implements AutoCloseable {
     AuthorizationHeader.Basic basic = AuthorizationHeader.parseBasic(header);
     String token = AuthorizationHeader.parseBearer(header);
     if (basic == null && token.isEmpty()) {
-      throw ConsoleException.unauthenticated("The Authorization header must be Basic or Bearer.");
+      throw OperationException.unauthenticated("The Authorization header must be Basic or Bearer.");
     }
     return basic == null
         ? new Credentials("", token)
@@ -211,7 +211,7 @@ public final class Authenticator implements AutoCloseable {
         plausible ? credentials.user() : "",
         client,
         logTail);
-    throw ConsoleException.unauthenticated(
+    throw OperationException.unauthenticated(
         isToken && acceptsTokens()
             ? "Kafka did not accept this token."
             : "Kafka did not accept this user name and password.");
@@ -228,7 +228,7 @@ public final class Authenticator implements AutoCloseable {
     try {
       kafka.metadata(List.of());
       return kafka;
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       kafka.close();
       if (e.status() == 401) {
         return null;

@@ -3,7 +3,7 @@ package io.castellan.server.console.web;
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
 import gg.jte.output.StringOutput;
-import io.castellan.server.console.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.util.HashMap;
 import java.util.Map;
 

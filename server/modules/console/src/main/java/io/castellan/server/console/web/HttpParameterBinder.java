@@ -24,9 +24,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.json.JsonFactories;
 import io.castellan.server.json.JsonMappers;
+import io.castellan.server.ops.ApiJson;
+import io.castellan.server.ops.OperationException;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -65,12 +66,12 @@ final class HttpParameterBinder {
    * @param fields the path variables, query parameters and form fields; they take precedence over
    *     the JSON body
    * @param json the JSON body, or empty
-   * @throws ConsoleException naming the parameter that is missing or invalid
+   * @throws OperationException naming the parameter that is missing or invalid
    */
   static <I extends Record> I bind(Class<I> type, Map<String, List<String>> fields, String json) {
     JsonNode body = json.isBlank() ? NODES.objectNode() : parse("The body", json);
     if (!(body instanceof ObjectNode values)) {
-      throw ConsoleException.badRequest("The body must be a JSON object.");
+      throw OperationException.badRequest("The body must be a JSON object.");
     }
     for (RecordComponent component : type.getRecordComponents()) {
       List<String> texts = new ArrayList<>(fields.getOrDefault(component.getName(), List.of()));
@@ -87,7 +88,7 @@ final class HttpParameterBinder {
       throw explain(e);
     } catch (JsonProcessingException e) {
       // A record's constructor may reject a value.
-      throw e.getCause() instanceof ConsoleException rejection
+      throw e.getCause() instanceof OperationException rejection
           ? rejection
           : new IllegalStateException("Cannot create " + type.getSimpleName(), e);
     }
@@ -101,7 +102,7 @@ final class HttpParameterBinder {
   static void requireKnown(String prefix, Class<?> type, Iterable<String> parameters) {
     for (String parameter : parameters) {
       if (!names(type).contains(parameter)) {
-        throw ConsoleException.badRequest(prefix + parameter + notKnown(type));
+        throw OperationException.badRequest(prefix + parameter + notKnown(type));
       }
     }
   }
@@ -148,7 +149,7 @@ final class HttpParameterBinder {
       if (equals > 0) {
         map.put(line.substring(0, equals).strip(), line.substring(equals + 1).strip());
       } else if (!line.isBlank()) {
-        throw ConsoleException.badRequest(
+        throw OperationException.badRequest(
             "Line " + (i + 1) + " of " + name + " is not in the format key=value.");
       }
     }
@@ -159,7 +160,7 @@ final class HttpParameterBinder {
     try {
       return ApiJson.MAPPER.readTree(json);
     } catch (JsonProcessingException e) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           subject
               + " is not valid JSON, or is too large"
               + (e.getLocation() == null
@@ -168,7 +169,7 @@ final class HttpParameterBinder {
     }
   }
 
-  private static ConsoleException explain(MismatchedInputException e) {
+  private static OperationException explain(MismatchedInputException e) {
     List<String> names = new ArrayList<>();
     boolean isElement = false;
     for (JsonMappingException.Reference step : e.getPath()) {
@@ -185,7 +186,7 @@ final class HttpParameterBinder {
     } else {
       problem = " must be " + expectation(e.getTargetType()) + ".";
     }
-    return ConsoleException.badRequest(String.join(".", names) + problem);
+    return OperationException.badRequest(String.join(".", names) + problem);
   }
 
   private static String notKnown(Class<?> type) {

@@ -2,6 +2,7 @@ package io.castellan.server.console.web;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.castellan.server.ops.ApiJson;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.HashSet;

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.metrics.CastellanVersion;
+import io.castellan.server.ops.ApiJson;
+import io.castellan.server.ops.OpenApiDescription;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +47,7 @@ final class PathPrefix {
   /** Refuses a request with an invalid prefix, because none of its page's links would work. */
   static void check(WebRequest request) {
     if (parse(request.http().header(HEADER)) == null) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           HEADER
               + " must be a path such as /kafka, of at most "
               + MAX_LENGTH

@@ -1,12 +1,13 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.KafkaHostAclChecker;
-import io.castellan.server.console.common.AmqpLoginException;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpRouter;
+import io.castellan.server.ops.AmqpLoginException;
+import io.castellan.server.ops.ApiJson;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.KafkaHostAclChecker;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +96,7 @@ public final class RequestDispatcher {
       requireLogin(session);
       checkHostAcls(request, session);
       if (!session.clusterPermissions().describe()) {
-        throw ConsoleException.forbidden("This needs Describe permission on the cluster.");
+        throw OperationException.forbidden("This needs Describe permission on the cluster.");
       }
     } catch (RuntimeException e) {
       failure(request, session, e).sendTo(http);
@@ -113,7 +114,7 @@ public final class RequestDispatcher {
 
   private void requireLogin(UserSession session) {
     if (authenticator.requiresLogin() && session.user() == null) {
-      throw ConsoleException.unauthenticated("Log in with your Kafka credentials.");
+      throw OperationException.unauthenticated("Log in with your Kafka credentials.");
     }
   }
 
@@ -186,7 +187,7 @@ public final class RequestDispatcher {
       Map<String, List<String>> fields) {
     RequestOriginCheck.checkAction(request, session.csrfToken());
     if (config.isReadOnly() && route.changesCluster()) {
-      throw ConsoleException.forbidden("The console is read-only (castellan.console.read.only).");
+      throw OperationException.forbidden("The console is read-only (castellan.console.read.only).");
     }
     if (request.isApi()) {
       // The API asks for no confirmation, so an ignored typo such as ?verison=3 could delete data.
@@ -235,7 +236,7 @@ public final class RequestDispatcher {
           route.describe(input),
           authenticator.logTail());
       return message;
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       // The exception's message is not logged, because a broker's error may quote a secret value.
       log.warn(
           "Console action failed user={} client={} httpStatus={} action=[{}]{}",
@@ -267,8 +268,8 @@ public final class RequestDispatcher {
   }
 
   private WebResponse failure(WebRequest request, UserSession session, RuntimeException cause) {
-    ConsoleException failure =
-        cause instanceof ConsoleException known ? known : unexpected(request, cause);
+    OperationException failure =
+        cause instanceof OperationException known ? known : unexpected(request, cause);
     boolean needsLogin = failure.status() == 401 && authenticator.requiresLogin();
     if (failure instanceof AmqpLoginException) {
       // The Authorization header is the AMQP login only if Kafka does not use it.
@@ -302,13 +303,13 @@ public final class RequestDispatcher {
         request, session, failure.status(), template, Map.of("failure", failure));
   }
 
-  private static ConsoleException unexpected(WebRequest request, RuntimeException cause) {
+  private static OperationException unexpected(WebRequest request, RuntimeException cause) {
     log.error(
         "Failed to handle a console request method={} path={}",
         request.http().method(),
         request.rawPath(),
         cause);
-    return new ConsoleException(
+    return new OperationException(
         500, "The console failed to handle this request. The server's log has the details.");
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import io.netty.util.NetUtil;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -21,7 +21,7 @@ final class RequestOriginCheck {
   void checkHeaders(WebRequest request) {
     String host = request.http().header("Host");
     if (host != null && !isAllowedHost(host)) {
-      throw ConsoleException.forbidden(
+      throw OperationException.forbidden(
           "The console does not serve the host name in this address. Add the name to"
               + " castellan.console.allowed.hosts, or use the IP address.");
     }
@@ -36,7 +36,7 @@ final class RequestOriginCheck {
     boolean followsLink =
         request.isRead() && "document".equals(request.http().header("Sec-Fetch-Dest"));
     if (foreignOrigin || (foreignSite && !followsLink)) {
-      throw ConsoleException.forbidden(
+      throw OperationException.forbidden(
           "The request came from another site. If a proxy is in front of the console, it must pass"
               + " on the Host header.");
     }
@@ -62,7 +62,7 @@ final class RequestOriginCheck {
   static void checkAction(WebRequest request, String csrfToken) {
     if (request.isApi()) {
       if (!request.isJson() && !request.method().equals("DELETE")) {
-        throw new ConsoleException(415, "Send the request with Content-Type: application/json.");
+        throw new OperationException(415, "Send the request with Content-Type: application/json.");
       }
       return;
     }
@@ -70,7 +70,7 @@ final class RequestOriginCheck {
     if (token == null
         || !MessageDigest.isEqual(
             token.getBytes(StandardCharsets.UTF_8), csrfToken.getBytes(StandardCharsets.UTF_8))) {
-      throw ConsoleException.forbidden("This form has expired. Reload the page and try again.");
+      throw OperationException.forbidden("This form has expired. Reload the page and try again.");
     }
   }
 }

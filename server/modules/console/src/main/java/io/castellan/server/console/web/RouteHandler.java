@@ -2,7 +2,7 @@ package io.castellan.server.console.web;
 
 /**
  * Handles the requests of one console route. It runs on a worker thread and may block. It reports a
- * failure by throwing a {@code ConsoleException}.
+ * failure by throwing a {@code OperationException}.
  *
  * @param <I> the record that holds the request's parameters
  * @param <O> the result

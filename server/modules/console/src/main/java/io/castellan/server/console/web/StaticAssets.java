@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -36,7 +36,7 @@ final class StaticAssets {
     byte[] content =
         contentType != null && name.matches("[\\w.-]+") ? read(resourceName(name)) : null;
     if (contentType == null || content == null) {
-      throw ConsoleException.notFound("There is no such file.");
+      throw OperationException.notFound("There is no such file.");
     }
     CRC32 checksum = new CRC32();
     checksum.update(content);

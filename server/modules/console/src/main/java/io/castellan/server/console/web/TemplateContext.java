@@ -1,10 +1,10 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.common.LocalServerStatusProvider;
-import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.metrics.CastellanVersion;
+import io.castellan.server.ops.LocalServerStatusProvider;
+import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

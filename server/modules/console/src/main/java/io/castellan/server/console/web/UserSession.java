@@ -1,16 +1,16 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.console.client.ClusterAuthorizedOperations;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.client.ZooKeeperCredentials;
-import io.castellan.server.console.client.ZooKeeperSession;
-import io.castellan.server.console.common.AmqpLoginException;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.ops.AmqpLoginException;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterAuthorizedOperations;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.ManagementClient;
+import io.castellan.server.ops.client.ZooKeeperClient;
+import io.castellan.server.ops.client.ZooKeeperCredentials;
+import io.castellan.server.ops.client.ZooKeeperSession;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -127,7 +127,7 @@ public final class UserSession {
   /** Returns the Kafka client that acts with this user's credentials. */
   public KafkaClusterClient kafka() {
     if (kafka == null) {
-      throw ConsoleException.notFound(
+      throw OperationException.notFound(
           "This console shows only ZooKeeper. It has no Kafka cluster.");
     }
     return kafka;
@@ -153,7 +153,7 @@ public final class UserSession {
   public <T extends AutoCloseable> T attachment(Class<T> type, Supplier<T> create) {
     synchronized (attachments) {
       if (attachments.closed) {
-        throw ConsoleException.unauthenticated("The session has ended. Reload the page.");
+        throw OperationException.unauthenticated("The session has ended. Reload the page.");
       }
       return type.cast(
           attachments.byType.computeIfAbsent(type, key -> attachments.resources.add(create.get())));
@@ -192,17 +192,17 @@ public final class UserSession {
     boolean allowed;
     try {
       allowed = !hasKafka() || clusterPermissions().alter();
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() != 503) {
         throw e;
       }
-      throw ConsoleException.unavailable(
+      throw OperationException.unavailable(
           e.getMessage()
               + " Kafka must confirm your permission to see ZooKeeper. While Kafka is down, use"
               + " castellan console --zookeeper HOST:PORT.");
     }
     if (!allowed) {
-      throw ConsoleException.forbidden(
+      throw OperationException.forbidden(
           "Access to ZooKeeper needs Alter permission on the Kafka cluster, because znodes hold"
               + " Kafka's ACLs and credentials.");
     }

@@ -1,8 +1,8 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.server.ops.OperationException;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import java.nio.charset.StandardCharsets;
@@ -129,7 +129,7 @@ final class WebRequest {
       try {
         fields.putAll(HttpTarget.parseForm(body));
       } catch (IllegalArgumentException e) {
-        throw ConsoleException.badRequest("The form data is not URL-encoded correctly.");
+        throw OperationException.badRequest("The form data is not URL-encoded correctly.");
       }
     }
     return fields;

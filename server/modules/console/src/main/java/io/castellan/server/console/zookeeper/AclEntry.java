@@ -1,6 +1,6 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
@@ -87,7 +87,7 @@ public record AclEntry(String scheme, String id, String permissions) {
             .limit(MAX_ENTRIES + 1)
             .toList();
     if (entries.isEmpty() || entries.size() > MAX_ENTRIES) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "An ACL needs from 1 to " + MAX_ENTRIES + " entries, such as world:anyone:cdrwa.");
     }
     for (String entry : entries) {
@@ -96,7 +96,7 @@ public record AclEntry(String scheme, String id, String permissions) {
       int last = entry.lastIndexOf(':');
       String letters = entry.substring(last + 1);
       if (first < 1 || first == last || !letters.matches("[" + LETTERS + "]*")) {
-        throw ConsoleException.badRequest(
+        throw OperationException.badRequest(
             subject
                 + " is not in the format scheme:id:permissions. The permissions are some of the"
                 + " letters cdrwa.");
@@ -117,7 +117,7 @@ public record AclEntry(String scheme, String id, String permissions) {
       return id;
     }
     if (!id.id().contains(KafkaSecretMasker.MASK)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           subject
               + " needs the Base64 hash of user:password, not the password. To name your own"
               + " ZooKeeper credentials, use auth::cdrwa.");
@@ -125,7 +125,7 @@ public record AclEntry(String scheme, String id, String permissions) {
     List<Id> candidates =
         current.stream().map(Acl::id).filter(known -> masked(known).equals(id)).distinct().toList();
     if (candidates.size() != 1) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           subject
               + " has a masked hash, and the znode's ACL does not have exactly one hash for that"
               + " user. Enter the hash.");

@@ -1,6 +1,6 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.FourLetterWordClient;
+import io.castellan.server.ops.client.FourLetterWordClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -2,7 +2,7 @@ package io.castellan.server.console.zookeeper;
 
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
-import io.castellan.server.console.client.ZnodePaths;
+import io.castellan.server.ops.client.ZnodePaths;
 import java.util.List;
 
 /**

@@ -7,9 +7,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.server.config.ConfigKey;
 import io.castellan.server.config.ConfigTable;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.json.JsonFactories;
 import io.castellan.server.json.JsonMappers;
+import io.castellan.server.ops.OperationException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -95,7 +95,7 @@ final class KafkaSecretMasker {
    */
   static void requireUnmasked(String path, byte[] data) {
     if (mayHoldSecrets(path) && new String(data, StandardCharsets.UTF_8).contains(MASK)) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "The data contains "
               + MASK
               + ", which would overwrite a secret. Change credentials and"

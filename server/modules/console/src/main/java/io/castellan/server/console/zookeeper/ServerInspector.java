@@ -1,12 +1,12 @@
 package io.castellan.server.console.zookeeper;
 
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.EnsembleMember;
-import io.castellan.server.console.client.FourLetterWordClient.Response;
-import io.castellan.server.console.client.LocalZooKeeper;
-import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.EnsembleMember;
+import io.castellan.server.ops.client.FourLetterWordClient.Response;
+import io.castellan.server.ops.client.LocalZooKeeper;
+import io.castellan.server.ops.client.ZooKeeperClient;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.web.ListPage;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
+import io.castellan.server.ops.OpenApiDescription;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

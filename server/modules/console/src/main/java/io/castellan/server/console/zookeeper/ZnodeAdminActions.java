@@ -1,10 +1,10 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.ZnodePaths;
-import io.castellan.server.console.client.ZnodeSubtreeDeleter;
-import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ZnodePaths;
+import io.castellan.server.ops.client.ZnodeSubtreeDeleter;
+import io.castellan.server.ops.client.ZooKeeperClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.data.Acl;
@@ -68,7 +68,7 @@ final class ZnodeAdminActions {
       @OpenApiDescription("Deletes the descendants too") boolean recursive) {
     Deletion {
       if (RESERVED_PATHS.contains(ZnodePaths.validate(path))) {
-        throw ConsoleException.badRequest(path + " belongs to ZooKeeper and cannot be deleted.");
+        throw OperationException.badRequest(path + " belongs to ZooKeeper and cannot be deleted.");
       }
     }
   }

@@ -1,8 +1,8 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ZooKeeperClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.zk.protocol.data.Stat;
 import io.castellan.zk.protocol.message.GetData;
@@ -23,7 +23,7 @@ public record ZnodeData(
    */
   static Versioned read(ZooKeeperClient zooKeeper, String path, Stat stat) {
     if (stat.dataLength() > MAX_BYTES) {
-      throw ConsoleException.conflict(
+      throw OperationException.conflict(
           "The console reads at most "
               + NumberAndTimeFormatter.bytes((long) MAX_BYTES)
               + " of data, and "
@@ -52,7 +52,7 @@ public record ZnodeData(
   static Versioned readUnmasked(ZooKeeperClient zooKeeper, String path) {
     Versioned read = read(zooKeeper, path, ZnodeDetails.existing(path, zooKeeper.stat(path)));
     if (read.data().masked()) {
-      throw ConsoleException.forbidden(
+      throw OperationException.forbidden(
           path
               + " holds secrets of Kafka, so the console does not edit or export it. Change them"
               + " through Kafka, for example with kafka-configs.sh.");

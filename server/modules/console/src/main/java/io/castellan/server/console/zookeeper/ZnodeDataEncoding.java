@@ -1,6 +1,6 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -84,7 +84,7 @@ public enum ZnodeDataEncoding {
         case BASE64 -> Base64.getDecoder().decode(text.replaceAll("\\s", ""));
       };
     } catch (IllegalArgumentException e) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           this == HEX
               ? "The data is not hexadecimal. Write each byte as two of the digits 0-9 and a-f."
               : "The data is not valid Base64.");
@@ -93,7 +93,8 @@ public enum ZnodeDataEncoding {
 
   private static byte[] utf8(String text) {
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
-      throw ConsoleException.badRequest("The data is not valid Unicode. Send it as hex or Base64.");
+      throw OperationException.badRequest(
+          "The data is not valid Unicode. Send it as hex or Base64.");
     }
     return text.getBytes(StandardCharsets.UTF_8);
   }

@@ -1,11 +1,11 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.ZnodeChildPageCollector;
-import io.castellan.server.console.client.ZnodePaths;
-import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.ListPage;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ZnodeChildPageCollector;
+import io.castellan.server.ops.client.ZnodePaths;
+import io.castellan.server.ops.client.ZooKeeperClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.zk.protocol.data.Stat;
 import io.castellan.zk.protocol.message.GetAcl;
@@ -75,12 +75,12 @@ public record ZnodeDetails(
     ListPage<Child> children = null;
     try {
       data = ZnodeData.read(zooKeeper, path, stat).data();
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       warnings.add(e.getMessage());
     }
     try {
       children = children(zooKeeper, selection, stat.numChildren(), pageSize);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       warnings.add(e.getMessage());
     }
     return new ZnodeDetails(
@@ -98,7 +98,7 @@ public record ZnodeDetails(
    */
   static <T> T existing(String path, @Nullable T response) {
     if (response == null) {
-      throw ConsoleException.notFound("There is no znode " + path + ".");
+      throw OperationException.notFound("There is no znode " + path + ".");
     }
     return response;
   }
@@ -116,7 +116,7 @@ public record ZnodeDetails(
             (int) Math.min(wanted, MAX_PAGED_CHILDREN));
     zooKeeper.selectChildren(path, numChildren, names);
     if (Math.min(wanted, names.matches()) > MAX_PAGED_CHILDREN) {
-      throw ConsoleException.badRequest(
+      throw OperationException.badRequest(
           "The console pages through the first "
               + NumberAndTimeFormatter.number(MAX_PAGED_CHILDREN)
               + " children. Filter them, or reverse the order.");

@@ -1,6 +1,6 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.ops.client.ZooKeeperClient;
 
 /**
  * The form that edits a znode's data.

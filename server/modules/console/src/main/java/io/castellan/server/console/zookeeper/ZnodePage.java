@@ -1,9 +1,9 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.ZnodePaths;
-import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.client.ZnodePaths;
+import io.castellan.server.ops.client.ZooKeeperClient;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ public record ZnodePage(
     try {
       ZnodeDetails znode = ZnodeDetails.fetch(zooKeeper, selection);
       return new ZnodePage(path, zooKeeper.principal(), kafka.contains(path), znode, null, false);
-    } catch (ConsoleException e) {
+    } catch (OperationException e) {
       if (e.status() != 403 && e.status() != 404) {
         throw e;
       }

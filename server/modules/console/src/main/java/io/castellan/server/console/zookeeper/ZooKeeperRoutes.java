@@ -1,14 +1,14 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.EnsembleStatus;
-import io.castellan.server.console.client.ZnodePaths;
-import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.client.ZooKeeperCredentials;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.EnsembleStatus;
+import io.castellan.server.ops.client.ZnodePaths;
+import io.castellan.server.ops.client.ZooKeeperClient;
+import io.castellan.server.ops.client.ZooKeeperCredentials;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.console.client.ManagementClient;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.ClusterProblem;
 import io.castellan.server.console.history.MetricChartData;
 import io.castellan.server.console.overview.ClusterOverview;
 import io.castellan.server.http.HttpApi;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ManagementClient;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -114,7 +114,8 @@ class AmqpResponsesTest {
     var move = new QueueMessages.Move("v", "q", 1);
     assertEquals(
         501,
-        assertThrows(ConsoleException.class, () -> QueueMessages.moveBack(rabbit, move)).status());
+        assertThrows(OperationException.class, () -> QueueMessages.moveBack(rabbit, move))
+            .status());
   }
 
   /** Returns a client of a server that responds only to the given paths. */

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.castellan.server.config.HttpUrl;
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -114,7 +114,7 @@ class ConnectClientTest {
   }
 
   private static void assertFails(int status, String reason, Runnable call) {
-    ConsoleException failure = assertThrows(ConsoleException.class, call::run);
+    OperationException failure = assertThrows(OperationException.class, call::run);
     assertEquals(status, failure.status());
     assertTrue(failure.getMessage().contains(reason), failure.getMessage());
     assertFalse(failure.getMessage().contains("s3cr3t"));

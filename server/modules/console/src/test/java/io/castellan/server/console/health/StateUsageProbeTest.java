@@ -8,7 +8,7 @@ import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
 import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.WebConsoleTestClient;
-import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.ops.LocalServerStatusProvider;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -78,7 +78,8 @@ class RecordAndCursorFormattingTest {
     assertTrue(cursor.length() < 100);
     assertEquals(positions, codec.decode(cursor));
     assertEquals(
-        410, assertThrows(ConsoleException.class, () -> new CursorCodec().decode(cursor)).status());
+        410,
+        assertThrows(OperationException.class, () -> new CursorCodec().decode(cursor)).status());
   }
 
   private static RecordFieldDisplayText content(byte[] bytes, int maxBytes) {

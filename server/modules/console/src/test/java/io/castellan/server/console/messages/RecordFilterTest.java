@@ -12,8 +12,8 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.KeyPartitioner;
+import io.castellan.server.ops.OperationException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -103,7 +103,7 @@ class RecordFilterTest {
         "(((((((((((((((((((((((((((((((((((((((((true"
       })
   void invalidExpressionIsRefused(String source) {
-    var failure = assertThrows(ConsoleException.class, () -> new FilterExpression(source, timer));
+    var failure = assertThrows(OperationException.class, () -> new FilterExpression(source, timer));
     assertEquals(400, failure.status());
   }
 
@@ -119,7 +119,8 @@ class RecordFilterTest {
     FilterExpression expression = new FilterExpression(source, timer);
     nanosPerRead = TimeUnit.MILLISECONDS.toNanos(100);
 
-    var failure = assertThrows(ConsoleException.class, () -> test("k", value, expression::matches));
+    var failure =
+        assertThrows(OperationException.class, () -> test("k", value, expression::matches));
     assertEquals(422, failure.status());
   }
 

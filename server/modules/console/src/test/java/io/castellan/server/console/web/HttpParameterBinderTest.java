@@ -3,7 +3,7 @@ package io.castellan.server.console.web;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.ops.OperationException;
 import java.time.DayOfWeek;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ class HttpParameterBinderTest {
       List<Range> ranges) {
     Parameters {
       if (name.equals("reserved")) {
-        throw ConsoleException.badRequest("The name is reserved.");
+        throw OperationException.badRequest("The name is reserved.");
       }
     }
   }
@@ -93,7 +93,7 @@ class HttpParameterBinderTest {
   }
 
   private static void assertRejected(String message, String json) {
-    ConsoleException failure = assertThrows(ConsoleException.class, () -> bindJson(json));
+    OperationException failure = assertThrows(OperationException.class, () -> bindJson(json));
     assertEquals(400, failure.status());
     assertEquals(message, failure.getMessage());
   }

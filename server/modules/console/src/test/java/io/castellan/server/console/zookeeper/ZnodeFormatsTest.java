@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.zookeeper.ZnodeDataView.Format;
+import io.castellan.server.ops.OperationException;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
 import java.util.List;
@@ -75,9 +75,9 @@ class ZnodeFormatsTest {
 
   @Test
   void errorForPlaintextDigestAclDoesNotRevealPassword() {
-    ConsoleException failure =
+    OperationException failure =
         assertThrows(
-            ConsoleException.class,
+            OperationException.class,
             () -> AclEntry.parse(List.of("digest:ann:hunter2:r"), List.of()));
     assertFalse(failure.getMessage().contains("hunter2"));
   }

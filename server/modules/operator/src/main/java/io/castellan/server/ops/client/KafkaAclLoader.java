@@ -1,0 +1,127 @@
+package io.castellan.server.ops.client;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeAcls;
+import io.castellan.server.config.ConsoleKafkaConnectionConfig;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.ops.KafkaAcl;
+import io.castellan.server.ops.OperationException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads all ACLs of the cluster for the console's own checks. They must not be shown to the user,
+ * who may lack permission to describe them. Thread-safe.
+ */
+final class KafkaAclLoader implements AutoCloseable {
+  /** How long the ACLs of a remote cluster are reused. One page makes several HTTP requests. */
+  private static final long CACHE_MS = 2_000;
+
+  private static final byte ANY = 1;
+  private static final byte ALLOW = 3;
+
+  private record CachedAcls(List<KafkaAcl> acls, long loadedAtMs) {}
+
+  private final ClusterConnectionConfig cluster;
+  private volatile @Nullable CachedAcls cached;
+  private @Nullable KafkaClusterClient ownClient;
+
+  KafkaAclLoader(ClusterConnectionConfig cluster) {
+    this.cluster = cluster;
+  }
+
+  /**
+   * Returns the cluster's ACLs. If a broker runs in this process, they come from that broker.
+   * Otherwise a DescribeAcls request is sent with the user's credentials and, if that is denied,
+   * with the web console's credentials. Returns null if both are denied.
+   */
+  @Nullable List<KafkaAcl> load(KafkaClusterClient userClient) {
+    List<KafkaAcl> local = cluster.servers().kafkaAcls();
+    if (local != null) {
+      return local;
+    }
+    CachedAcls last = cached;
+    long nowMs = Clock.SYSTEM.monotonicMs();
+    if (last != null && nowMs - last.loadedAtMs() < CACHE_MS) {
+      return last.acls();
+    }
+    List<KafkaAcl> acls;
+    try {
+      acls = describe(userClient);
+    } catch (OperationException e) {
+      if (e.status() != 503 || last == null) {
+        throw e;
+      }
+      // No broker responds. Use the cached ACLs, so that the overview page can still report the
+      // outage.
+      return last.acls();
+    }
+    if (acls == null) {
+      acls = describeAsConsole();
+    }
+    cached = acls == null ? null : new CachedAcls(acls, nowMs);
+    return acls;
+  }
+
+  private @Nullable List<KafkaAcl> describeAsConsole() {
+    try {
+      KafkaClusterClient client = ownClient();
+      return client == null ? null : describe(client);
+    } catch (IOException e) {
+      // The console's own credentials are unusable. The metrics history sampler already logs the
+      // reason.
+      return null;
+    } catch (OperationException e) {
+      if (e.status() == 401) {
+        // Only the console's own credentials were rejected. Rethrowing the 401 would wrongly log
+        // out the user.
+        return null;
+      }
+      throw e;
+    }
+  }
+
+  private synchronized @Nullable KafkaClusterClient ownClient() throws IOException {
+    ConsoleKafkaConnectionConfig access = cluster.config().kafka();
+    KafkaClientSecurityConfig security = access == null ? null : access.background();
+    if (ownClient == null && security != null) {
+      ownClient = cluster.kafkaClients().create(security);
+    }
+    return ownClient;
+  }
+
+  /** Returns null if the client may not describe ACLs. */
+  private static @Nullable List<KafkaAcl> describe(KafkaClusterClient kafka) {
+    DescribeAcls.Request all = new DescribeAcls.Request(ANY, null, ANY, null, null, ANY, ANY);
+    DescribeAcls.Response response =
+        kafka.sendToAnyBroker(KafkaCall.of(all, DescribeAcls.Response.class).since(1));
+    if (response.errorCode() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code()) {
+      return null;
+    }
+    if (response.errorCode() != ErrorCode.SECURITY_DISABLED.code()) {
+      KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list ACLs");
+    }
+    List<KafkaAcl> acls = new ArrayList<>();
+    for (DescribeAcls.Response.Resource each : response.resources()) {
+      KafkaAcl.Resource resource =
+          new KafkaAcl.Resource(each.resourceType(), each.patternType(), each.resourceName());
+      for (DescribeAcls.Response.AclDescription entry : each.acls()) {
+        boolean allows = entry.permissionType() == ALLOW;
+        acls.add(
+            new KafkaAcl(resource, entry.principal(), entry.host(), entry.operation(), allows));
+      }
+    }
+    return acls;
+  }
+
+  @Override
+  public synchronized void close() {
+    if (ownClient != null) {
+      ownClient.close();
+    }
+  }
+}

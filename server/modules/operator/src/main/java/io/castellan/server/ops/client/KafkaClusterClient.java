@@ -1,0 +1,137 @@
+package io.castellan.server.ops.client;
+
+import static io.castellan.server.ops.client.KafkaErrorTranslator.translating;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.ops.OperationException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The {@link ClusterClient} of one principal. Thread-safe. Failures are thrown as {@link
+ * OperationException}.
+ *
+ * <p>Never send a request that makes the broker wait, such as a Fetch with a wait time. All
+ * anonymous console users share one client, and a broker handles the requests of a connection in
+ * order, so the wait would delay them all.
+ */
+public final class KafkaClusterClient implements AutoCloseable {
+
+  /** Earlier ApiVersions responses omit the features that can be off (KAFKA-17011). */
+  private static final int ALL_FEATURES_VERSION = 4;
+
+  private final ClusterClient cluster;
+
+  KafkaClusterClient(ClusterClient cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Returns the client itself, for use within {@link KafkaErrorTranslator#translating}. */
+  public ClusterClient cluster() {
+    return cluster;
+  }
+
+  /** Returns the live brokers and all topics that the user may describe. */
+  public Metadata.Response allMetadata() {
+    return translating(cluster::allMetadata);
+  }
+
+  /** Returns the live brokers and the given topics, each of which may have an error code. */
+  public Metadata.Response metadata(Collection<String> topics) {
+    return translating(() -> cluster.metadata(topics));
+  }
+
+  /** Returns the metadata of one topic, which must exist and be visible to the user. */
+  public Metadata.Response.Topic topic(String name) {
+    if (!name.matches("[a-zA-Z0-9._-]{1,249}")) {
+      throw OperationException.notFound(
+          "There is no such topic. A topic name has up to 249 letters, digits, dots, underscores"
+              + " and hyphens.");
+    }
+    Metadata.Response.Topic topic = metadata(List.of(name)).topics().get(0);
+    KafkaErrorTranslator.check(topic.errorCode(), null, "describe topic " + name);
+    return topic;
+  }
+
+  /** Waits briefly until a topic's metadata shows a change that was just acknowledged. */
+  public void awaitMetadata(String topic, Predicate<Metadata.Response.Topic> showsChange) {
+    MetadataPropagationWaiter.await(
+        () -> showsChange.test(metadata(List.of(topic)).topics().get(0)));
+  }
+
+  /** Returns whether any one broker supports the API. It uses ApiVersions, which needs no ACL. */
+  public boolean supports(ApiKey api) {
+    return apiVersions().apiKeys().stream().anyMatch(range -> range.apiKey() == api.id());
+  }
+
+  /** Returns the APIs and features of any one broker. */
+  public ApiVersions.Response apiVersions() {
+    return sendToAnyBroker(
+        BlockingKafkaClient.apiVersions(KafkaClientFactory.CLIENT_ID)
+            .versions(0, ALL_FEATURES_VERSION));
+  }
+
+  /** Sends a request that any broker can serve, trying one broker after another. */
+  public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
+    return translating(() -> cluster.sendToAnyBroker(call));
+  }
+
+  public <T> T sendToController(KafkaCall<?, T> call) {
+    return translating(() -> cluster.sendToController(call));
+  }
+
+  /** Sends a request to one broker and waits for the result. */
+  public <T> T send(int brokerId, KafkaCall<?, T> call) {
+    return await(sendAsync(brokerId, call));
+  }
+
+  /**
+   * Sends one request to each of several brokers in parallel, and waits for all results.
+   *
+   * @param onFailure receives the message for each broker that did not respond
+   * @return the results by broker id, without the brokers that did not respond
+   */
+  public <T> Map<Integer, T> sendToEach(
+      Map<Integer, ? extends KafkaCall<?, T>> calls, Consumer<String> onFailure) {
+    return sendToEach(calls, false, onFailure);
+  }
+
+  /**
+   * Like {@link #sendToEach(Map, Consumer)}.
+   *
+   * @param searches whether the requests search the logs, which may be in remote storage
+   */
+  <T> Map<Integer, T> sendToEach(
+      Map<Integer, ? extends KafkaCall<?, T>> calls, boolean searches, Consumer<String> onFailure) {
+    return translating(
+        () ->
+            cluster.sendToEach(
+                calls,
+                searches,
+                failure -> onFailure.accept(KafkaErrorTranslator.translate(failure).getMessage())));
+  }
+
+  /** Sends a request to one broker. It blocks only to look up a broker that is not yet known. */
+  public <T> CompletableFuture<T> sendAsync(int brokerId, KafkaCall<?, T> call) {
+    return translating(() -> cluster.sendAsync(brokerId, call, false));
+  }
+
+  /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
+  public static <T> T await(CompletableFuture<T> result) {
+    return translating(() -> ClusterClient.await(result));
+  }
+
+  @Override
+  public void close() {
+    cluster.close();
+  }
+}

@@ -1,0 +1,5 @@
+/** The operations on topics. */
+@NullMarked
+package io.castellan.server.ops.topics;
+
+import org.jspecify.annotations.NullMarked;
