@@ -1,6 +1,8 @@
 package io.castellan.server.main;
 
 import io.castellan.server.balance.BalanceTool;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.OriginTrackedProperties;
 import io.castellan.server.config.env.ServerConfigFromEnvVars;
@@ -57,6 +59,15 @@ public final class KafkaTools {
       exitCode = OrphanTool.run(toolArgs, System.getenv(), out, err);
     } else if (tool.equals("env-config")) {
       exitCode = printBrokerConfig(out, err);
+    } else if (arguments.length > 0) {
+      var terminal =
+          new Terminal(
+              System.in,
+              out,
+              err,
+              Boolean.getBoolean("castellan.stdin.terminal"),
+              Boolean.getBoolean("castellan.stdout.terminal"));
+      exitCode = CommandTree.run(List.of(arguments), terminal, System.getenv());
     } else {
       err.println(
           "Unknown tool: "

@@ -1,0 +1,27 @@
+package io.castellan.server.cli;
+
+import io.castellan.server.logging.LogMessageEscaper;
+import java.io.InputStream;
+import java.io.PrintStream;
+
+/**
+ * The standard streams of a command. Results go to {@code out}, and everything else to {@code err}.
+ * The methods escape control characters, so any text may be given to them.
+ *
+ * @param interactive whether {@code in} is a terminal, on which a person can answer
+ * @param displayed whether {@code out} is a terminal, which must never get a user's raw bytes
+ */
+public record Terminal(
+    InputStream in, PrintStream out, PrintStream err, boolean interactive, boolean displayed) {
+  /** Prints one line of the result. */
+  public void print(String line) {
+    out.println(LogMessageEscaper.escape(line));
+  }
+
+  /** Prints a notice, a warning or an error. */
+  public void notice(String line) {
+    out.flush();
+    err.println("castellan: " + LogMessageEscaper.escape(line));
+    err.flush();
+  }
+}
