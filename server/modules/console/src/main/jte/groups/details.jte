@@ -1,7 +1,7 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.groups.GroupDetails
-@import io.castellan.server.console.groups.GroupType
+@import io.castellan.server.ops.groups.GroupType
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param GroupDetails.Selection input

@@ -1,7 +1,7 @@
 <%-- The members of a group and their assignments. --%>
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.web.ListPage
-@import io.castellan.server.console.groups.GroupMember
+@import io.castellan.server.ops.groups.GroupMember
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param ListPage<GroupMember> members

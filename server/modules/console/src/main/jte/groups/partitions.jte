@@ -3,7 +3,7 @@
 @import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.groups.GroupDetails
 @import io.castellan.server.console.groups.GroupDetails.SortKey
-@import io.castellan.server.console.groups.GroupType
+@import io.castellan.server.ops.groups.GroupType
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param GroupDetails.Selection input

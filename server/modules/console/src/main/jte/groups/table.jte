@@ -4,7 +4,8 @@
 @import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.groups.GroupListPage
 @import io.castellan.server.console.groups.GroupListPage.SortKey
-@import io.castellan.server.console.groups.GroupType
+@import io.castellan.server.console.groups.GroupUrlParameters
+@import io.castellan.server.ops.groups.GroupType
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param GroupListPage.Search input
@@ -57,7 +58,8 @@
           <tbody>
           @for(var group : model.groups().items())
             <tr>
-              <th scope="row" class="wrap"><a href="${page.link(UrlBuilder.withParameter(group.address().url(), "topic", input.topic()))}">${group.address().displayName()}</a></th>
+              !{var address = GroupUrlParameters.of(group.id(), group.type());}
+              <th scope="row" class="wrap"><a href="${page.link(UrlBuilder.withParameter(address.url(), "topic", input.topic()))}">${address.displayName()}</a></th>
               <td>${group.type().label()}@if(group.type() == GroupType.OTHER) <span class="muted">${group.protocolType()}</span>@endif</td>
               <td>@template.groups.state(group.state())</td>
               <td class="numeric">${number(group.members())}</td>

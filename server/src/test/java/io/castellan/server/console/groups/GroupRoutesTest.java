@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
+import io.castellan.server.ops.groups.GroupType;
 import io.castellan.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -5,6 +5,8 @@ import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.groups.GroupAdmin;
+import io.castellan.server.ops.groups.ListedGroup;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.HashMap;
 import java.util.List;

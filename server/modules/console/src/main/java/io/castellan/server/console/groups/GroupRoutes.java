@@ -3,6 +3,7 @@ package io.castellan.server.console.groups;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.groups.ConsumeRates;
 import io.castellan.server.text.NumberAndTimeFormatter;
 
 /** The pages and API endpoints for consumer groups of every type, their lag and their offsets. */

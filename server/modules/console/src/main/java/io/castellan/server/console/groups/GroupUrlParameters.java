@@ -2,6 +2,7 @@ package io.castellan.server.console.groups;
 
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.groups.GroupType;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 

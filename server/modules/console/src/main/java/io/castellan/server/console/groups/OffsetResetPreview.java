@@ -8,6 +8,8 @@ import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
+import io.castellan.server.ops.groups.GroupAdmin;
+import io.castellan.server.ops.groups.TopicEndOffsets;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,6 @@ import static io.castellan.server.text.NumberAndTimeFormatter.duration;
 import static io.castellan.server.text.NumberAndTimeFormatter.number;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.groups.GroupType;
 import io.castellan.server.console.groups.GroupUrlParameters;
 import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
 import io.castellan.server.console.health.ClusterProblem.Link;
@@ -18,6 +17,7 @@ import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.client.PartitionHealth;
+import io.castellan.server.ops.groups.GroupType;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;

@@ -1,13 +1,13 @@
 package io.castellan.server.console.history;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.groups.GroupScan;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
+import io.castellan.server.ops.groups.GroupScan;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
@@ -14,10 +14,10 @@ import java.util.stream.Stream;
  * @param state as the coordinator names it, such as {@code Stable} or {@code Empty}
  * @param assignor the assignor or, for a classic group, the selected protocol; empty if unknown
  */
-record DescribedGroup(String state, String assignor, List<GroupMember> members) {
+public record DescribedGroup(String state, String assignor, List<GroupMember> members) {
 
   /** Returns the member that each partition is assigned to; a share group may have several. */
-  Map<PartitionId, List<GroupMember>> membersByPartition() {
+  public Map<PartitionId, List<GroupMember>> membersByPartition() {
     Map<PartitionId, List<GroupMember>> owners = new HashMap<>();
     for (GroupMember member : members) {
       member.assignment().entrySet().stream()
@@ -31,7 +31,7 @@ record DescribedGroup(String state, String assignor, List<GroupMember> members) 
    * Returns the group's offsets, and a position for each assigned partition that has none. A share
    * group gets its start offsets with the first fetch, so it has nothing to read without one.
    */
-  Map<PartitionId, Position> positions(GroupType type, Map<PartitionId, Position> offsets) {
+  public Map<PartitionId, Position> positions(GroupType type, Map<PartitionId, Position> offsets) {
     Map<PartitionId, Position> positions = new HashMap<>(offsets);
     if (type != GroupType.SHARE) {
       membersByPartition().keySet().forEach(id -> positions.putIfAbsent(id, Position.UNCOMMITTED));
@@ -40,7 +40,7 @@ record DescribedGroup(String state, String assignor, List<GroupMember> members) 
   }
 
   /** Returns the topics that have a partition assigned to any member of the group. */
-  Stream<String> assignedTopics() {
+  public Stream<String> assignedTopics() {
     return members.stream().flatMap(member -> member.assignment().keySet().stream());
   }
 }

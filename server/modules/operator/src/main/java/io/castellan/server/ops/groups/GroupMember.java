@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.OpenApiDescription;
@@ -37,7 +37,7 @@ public record GroupMember(
    * Returns a display name for the member: its instance id if it has one, otherwise its client id,
    * otherwise its member id.
    */
-  String shortName() {
+  public String shortName() {
     if (instanceId != null) {
       return instanceId;
     }

@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

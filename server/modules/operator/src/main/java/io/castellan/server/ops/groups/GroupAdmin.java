@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
@@ -11,13 +11,13 @@ import java.util.function.Consumer;
  * One console user's access to the members and offsets of groups, which are stored either in Kafka
  * or in ZooKeeper.
  */
-interface GroupAdmin {
+public interface GroupAdmin {
 
   /** One group with its members and its offsets. */
   record Snapshot(
       ListedGroup group, DescribedGroup description, Map<PartitionId, Position> offsets) {
 
-    boolean isActive() {
+    public boolean isActive() {
       return !description.members().isEmpty();
     }
   }

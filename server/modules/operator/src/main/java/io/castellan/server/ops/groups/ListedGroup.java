@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.server.ops.OperationException;
 
@@ -8,12 +8,12 @@ import io.castellan.server.ops.OperationException;
  * @param state empty if the listing does not include the state, so that the group must be described
  * @param coordinatorId -1 for a group in ZooKeeper
  */
-record ListedGroup(
+public record ListedGroup(
     String id, GroupType type, String protocolType, String state, int coordinatorId) {
-  static final String EMPTY_STATE = "Empty";
+  public static final String EMPTY_STATE = "Empty";
 
   /** Returns the exception that rejects an operation because the group still has members. */
-  OperationException stillActive(String attempt) {
+  public OperationException stillActive(String attempt) {
     return OperationException.conflict(
         "Cannot "
             + attempt

@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
@@ -32,7 +32,7 @@ import java.util.function.Consumer;
  * Accesses the groups that Kafka's group coordinators manage, as opposed to those stored in
  * ZooKeeper.
  */
-final class KafkaGroupAdmin implements GroupAdmin {
+public final class KafkaGroupAdmin implements GroupAdmin {
   private static final String OFFSETS_TOPIC = "__consumer_offsets";
 
   /** Later OffsetCommit versions identify topics by id, and older clusters have no topic ids. */
@@ -40,7 +40,7 @@ final class KafkaGroupAdmin implements GroupAdmin {
 
   private final KafkaClusterClient kafka;
 
-  KafkaGroupAdmin(KafkaClusterClient kafka) {
+  public KafkaGroupAdmin(KafkaClusterClient kafka) {
     this.kafka = kafka;
   }
 

@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.server.ops.OpenApiDescription;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +15,4 @@ public record GroupSummary(
     @OpenApiDescription("In records; null if the group has no offsets or assigned partitions")
         @Nullable Long lag,
     @OpenApiDescription("Records per second, between the last two history samples")
-        @Nullable Double consumeRate) {
-
-  /** Returns the URL parameters that identify the group in the console. */
-  public GroupUrlParameters address() {
-    return GroupUrlParameters.of(id, type);
-  }
-}
+        @Nullable Double consumeRate) {}

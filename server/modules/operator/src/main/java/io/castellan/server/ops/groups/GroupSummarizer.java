@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * members and offsets. Groups are processed in batches to limit memory use. One instance serves one
  * console request.
  */
-final class GroupSummarizer {
+public final class GroupSummarizer {
 
   private static final int MAX_BUFFERED_OFFSETS = 20_000;
 
@@ -45,7 +45,7 @@ final class GroupSummarizer {
    * @param topic if not null, only groups that consume this topic are listed, and only their lag on
    *     this topic is counted
    */
-  GroupSummarizer(
+  public GroupSummarizer(
       KafkaClusterClient kafka,
       ConsumeRates rates,
       @Nullable String topic,
@@ -59,7 +59,7 @@ final class GroupSummarizer {
   /**
    * Returns one row of the console's consumer group list for each given group, in the same order.
    */
-  List<GroupSummary> summarize(
+  public List<GroupSummary> summarize(
       List<ListedGroup> groups, Function<ListedGroup, GroupAdmin> storeOf) {
     Map<ListedGroup, Row> rows = new LinkedHashMap<>();
     groups.forEach(group -> rows.put(group, new Row()));

@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -20,20 +20,20 @@ import org.jspecify.annotations.Nullable;
  * Caches topic metadata and the ranges of the logs during one console request, so that each topic
  * is fetched only once.
  */
-final class TopicEndOffsets {
+public final class TopicEndOffsets {
   private final KafkaClusterClient kafka;
   private final Consumer<String> onFailure;
   private final Map<String, Metadata.Response.Topic> topics = new HashMap<>();
   private final Map<PartitionId, LogRange> logs = new HashMap<>();
 
   /** Creates an empty cache. {@code onFailure} receives the reasons for missing end offsets. */
-  TopicEndOffsets(KafkaClusterClient kafka, Consumer<String> onFailure) {
+  public TopicEndOffsets(KafkaClusterClient kafka, Consumer<String> onFailure) {
     this.kafka = kafka;
     this.onFailure = onFailure;
   }
 
   /** Fetches the metadata and end offsets of those given topics that are not cached yet. */
-  void load(Stream<String> names) {
+  public void load(Stream<String> names) {
     List<String> missing = names.distinct().filter(name -> !topics.containsKey(name)).toList();
     if (missing.isEmpty()) {
       return;
@@ -54,18 +54,18 @@ final class TopicEndOffsets {
    * Returns whether the partition exists and the user may describe it. Its topic must already be in
    * this cache.
    */
-  boolean exists(PartitionId id) {
+  public boolean exists(PartitionId id) {
     Metadata.Response.Topic topic = topics.get(id.topic());
     return topic != null && id.partition() >= 0 && id.partition() < topic.partitions().size();
   }
 
   /** Returns the cached range of a partition's log, or null if it is unknown. */
-  @Nullable LogRange log(PartitionId id) {
+  public @Nullable LogRange log(PartitionId id) {
     return logs.get(id);
   }
 
   /** Returns a group's lag in a partition, or null if it has no position or the log is unknown. */
-  @Nullable Long lag(PartitionId id, @Nullable Position position) {
+  public @Nullable Long lag(PartitionId id, @Nullable Position position) {
     LogRange log = logs.get(id);
     return log == null || position == null ? null : position.lag(log);
   }
@@ -74,7 +74,7 @@ final class TopicEndOffsets {
    * Returns the total consumer lag over the given partitions. Partitions with unknown lag are
    * skipped; if all are unknown, returns null.
    */
-  @Nullable Long totalLag(Map<PartitionId, Position> positions) {
+  public @Nullable Long totalLag(Map<PartitionId, Position> positions) {
     return positions.entrySet().stream()
         .map(entry -> lag(entry.getKey(), entry.getValue()))
         .filter(Objects::nonNull)
@@ -86,7 +86,7 @@ final class TopicEndOffsets {
    * Looks up the first offset at or after a timestamp in each given partition; see {@link
    * PartitionOffsetLookup#search}.
    */
-  Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> search(
+  public Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> search(
       Collection<PartitionId> partitions, long timestamp) {
     Map<PartitionId, Long> timestamps = new HashMap<>();
     partitions.forEach(id -> timestamps.put(id, timestamp));

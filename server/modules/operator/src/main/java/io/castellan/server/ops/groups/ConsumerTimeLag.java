@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
@@ -18,8 +18,8 @@ import java.util.Set;
  * @param estimated whether it comes from a {@link RecordAgeEstimator} and not from the record
  *     itself
  */
-record ConsumerTimeLag(long millis, boolean estimated) {
-  static final ConsumerTimeLag NONE = new ConsumerTimeLag(0, false);
+public record ConsumerTimeLag(long millis, boolean estimated) {
+  public static final ConsumerTimeLag NONE = new ConsumerTimeLag(0, false);
 
   private static final int READ_OPERATION = 3;
 
@@ -29,7 +29,7 @@ record ConsumerTimeLag(long millis, boolean estimated) {
    *
    * @param offsets each partition's next offset to consume, which must be below its end offset
    */
-  static Map<PartitionId, ConsumerTimeLag> fetch(
+  public static Map<PartitionId, ConsumerTimeLag> fetch(
       KafkaClusterClient kafka, Map<PartitionId, Long> offsets) {
     if (offsets.isEmpty()) {
       return Map.of();

@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.DescribeGroups;

@@ -1,4 +1,4 @@
-package io.castellan.server.console.groups;
+package io.castellan.server.ops.groups;
 
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
@@ -28,7 +28,7 @@ import java.util.function.Function;
  * The groups under {@code /consumers}. Each has the znodes {@code ids/CONSUMER}, {@code
  * owners/TOPIC/PARTITION} and {@code offsets/TOPIC/PARTITION}, any of which may be missing.
  */
-final class ZkGroupAdmin implements GroupAdmin {
+public final class ZkGroupAdmin implements GroupAdmin {
   private static final int GROUPS_PER_BATCH = 50;
 
   /**
@@ -42,7 +42,7 @@ final class ZkGroupAdmin implements GroupAdmin {
   private final ZooKeeperClient zooKeeper;
   private final String root;
 
-  ZkGroupAdmin(ZooKeeperClient zooKeeper) {
+  public ZkGroupAdmin(ZooKeeperClient zooKeeper) {
     this.zooKeeper = zooKeeper;
     this.root = zooKeeper.kafkaPath("/consumers");
   }
