@@ -1,0 +1,145 @@
+package io.castellan.compat.tools;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.KraftCluster;
+import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.SelfSignedKeyStore;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
+
+/**
+ * One broker with SASL_SSL, SCRAM and an authorizer, and {@code castellan} commands that run
+ * against it in this JVM. {@link #ADMIN} is a super user, and {@link #GUEST} has no ACL.
+ */
+final class SecuredCluster implements AutoCloseable {
+  static final String ADMIN = "admin";
+  static final String GUEST = "guest";
+  private static final String PASSWORD = "fixture-secret";
+  private static final String LOGIN = ScramLoginModule.class.getName() + " required";
+
+  private final Path directory;
+  private final Path trust;
+  private final KraftCluster cluster;
+  private final int port;
+  private final Admin admin;
+
+  SecuredCluster(KraftServer server, Path directory) {
+    this.directory = directory;
+    SelfSignedKeyStore keys = SelfSignedKeyStore.generate(directory, "broker");
+    trust = SelfSignedKeyStore.writeTrustStore(directory.resolve("trust.p12"), keys);
+    cluster =
+        new KraftCluster(directory, KraftCluster.Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
+            .add(KraftCluster.Roles.COMBINED, 1);
+    port = cluster.addListener(1, "SASL_SSL");
+    cluster.configure(
+        1,
+        "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_SSL:SASL_SSL",
+        "ssl.keystore.location=" + keys.keys(),
+        "ssl.keystore.password=" + SelfSignedKeyStore.PASSWORD,
+        "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512",
+        "listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=" + LOGIN + ";",
+        "listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=" + LOGIN + ";",
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+        // The node talks to itself on the plaintext listeners, which no command uses.
+        "super.users=User:ANONYMOUS;User:" + ADMIN,
+        "share.coordinator.state.topic.num.partitions=1",
+        "share.coordinator.state.topic.replication.factor=1",
+        "share.coordinator.state.topic.min.isr=1");
+    cluster.allowError("AuthorizationException");
+    String user = "SCRAM-SHA-256=[name=%s,password=" + PASSWORD + "]";
+    cluster.format(
+        KraftServer.CASTELLAN,
+        "--add-scram",
+        user.formatted(ADMIN),
+        "--add-scram",
+        user.formatted(GUEST));
+    cluster.startAll(server);
+    admin = Admin.create(clientConfig());
+  }
+
+  String bootstrap() {
+    return "127.0.0.1:" + port;
+  }
+
+  KraftCluster nodes() {
+    return cluster;
+  }
+
+  /** Returns Apache's admin client as the super user. The cluster closes it. */
+  Admin admin() {
+    return admin;
+  }
+
+  /** Returns a new, mutable config for one of Apache's clients, as the super user. */
+  Map<String, Object> clientConfig() {
+    return clientConfig(ADMIN, PASSWORD);
+  }
+
+  Map<String, Object> clientConfig(String user, String password) {
+    return new HashMap<>(
+        Map.of(
+            "bootstrap.servers",
+            bootstrap(),
+            "security.protocol",
+            "SASL_SSL",
+            "ssl.truststore.location",
+            trust.toString(),
+            "ssl.truststore.password",
+            SelfSignedKeyStore.PASSWORD,
+            "sasl.mechanism",
+            "SCRAM-SHA-256",
+            "sasl.jaas.config",
+            "%s username=\"%s\" password=\"%s\";".formatted(LOGIN, user, password)));
+  }
+
+  /** Runs a command as the super user, requires exit code 0, and returns its output. */
+  String succeed(String... arguments) throws IOException, InterruptedException {
+    CliToolResult result = run(ADMIN, "", arguments);
+    assertEquals(0, result.exitCode(), result::toString);
+    return result.out();
+  }
+
+  /** Runs a command between pipes, as {@link #ADMIN} or {@link #GUEST}. */
+  CliToolResult run(String user, String input, String... arguments)
+      throws IOException, InterruptedException {
+    Path config =
+        Files.write(
+            directory.resolve(user + ".properties"),
+            clientConfig(user, PASSWORD).entrySet().stream().map(Object::toString).toList());
+    List<String> line = new ArrayList<>(List.of(arguments));
+    line.addAll(List.of("--command-config", config.toString()));
+    var out = new ByteArrayOutputStream();
+    var err = new ByteArrayOutputStream();
+    var terminal =
+        new Terminal(
+            new ByteArrayInputStream(input.getBytes(UTF_8)),
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            false,
+            false);
+    int exitCode = CommandTree.run(line, terminal, Map.of("XDG_CONFIG_HOME", directory.toString()));
+    return new CliToolResult(exitCode, out.toString(UTF_8), err.toString(UTF_8), "");
+  }
+
+  @Override
+  public void close() {
+    try (cluster) {
+      admin.close();
+    }
+  }
+}
