@@ -1,47 +1,48 @@
 package io.castellan.server.cli;
 
-import io.castellan.server.config.KafkaClientSecurityConfig;
-import java.nio.file.Path;
-import java.util.Map;
+import io.castellan.server.cli.ClusterChoice.Argument;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options with which every command finds its cluster and its login. */
 public final class ClusterOptions {
-  private static final String SERVERS_KEY = "bootstrap.servers";
+  @Option(
+      names = "--profile",
+      paramLabel = "PROFILE",
+      description =
+          "A saved cluster and login (default: CASTELLAN_PROFILE, or the current profile)")
+  @Nullable String profile;
 
   @Option(
       names = "--bootstrap-server",
-      paramLabel = "HOST:PORT",
-      description = "Brokers of the cluster, separated by commas")
+      paramLabel = "HOST:PORT,…",
+      description =
+          "One or more brokers (default: those of the profile or file, or else localhost:9092)")
   @Nullable String servers;
 
   @Option(
       names = "--command-config",
       paramLabel = "FILE",
-      description = "Client properties, as for Apache Kafka's tools")
-  @Nullable Path config;
+      description =
+          "Client properties, as for Apache Kafka's tools: bootstrap.servers, security.protocol, ssl.* and sasl.*")
+  @Nullable String config;
 
-  /** Returns the cluster that the user has chosen. */
+  /** Returns the cluster that the user has chosen. Call it once: the file may be a pipe. */
   public ClusterTarget resolve(Invocation call) {
-    Map<String, String> properties =
-        config == null ? Map.of() : KafkaClientSecurityConfig.entries(config);
-    KafkaClientSecurityConfig security =
-        config == null
-            ? KafkaClientSecurityConfig.NONE
-            : KafkaClientSecurityConfig.read(config, call.terminal()::notice);
-    if (servers != null) {
-      return new ClusterTarget(
-          CommandLineParser.brokers(servers), security, properties, "--bootstrap-server");
-    }
-    String listed = properties.get(SERVERS_KEY);
-    return listed == null
-        ? new ClusterTarget(
-            CommandLineParser.brokers("localhost"), security, properties, "the default")
-        : new ClusterTarget(
-            CommandLineParser.brokers(SERVERS_KEY, listed),
-            security,
-            properties,
-            String.valueOf(config));
+    return choice(servers, config, profile).resolve(call);
+  }
+
+  /** Returns whether any of these options was given. */
+  public boolean isGiven() {
+    return choice(servers, config, profile).isGiven();
+  }
+
+  /** Returns the choice that these values of the three options make. */
+  public static ClusterChoice choice(
+      @Nullable String servers, @Nullable String config, @Nullable String profile) {
+    return new ClusterChoice(
+        new Argument("--bootstrap-server", servers),
+        new Argument("--command-config", config),
+        new Argument("--profile", profile));
   }
 }

@@ -2,8 +2,8 @@ package io.castellan.server.cli;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.MissingParameterException;
@@ -67,9 +67,25 @@ public final class CommandLineParser {
   }
 
   public static List<HostPort> brokers(String option, String list) {
-    return Stream.of(list.split(",", -1))
-        .map(server -> HostPort.parse(option, server.strip(), KAFKA_PORT))
-        .toList();
+    if (list.contains("@")) {
+      throw new ConfigException(
+          option + " must be HOST:PORT, without a login. Put the login into a profile");
+    }
+    List<HostPort> brokers = new ArrayList<>();
+    for (String server : list.split(",", -1)) {
+      // Apache's clients also ignore a listener's name.
+      HostPort broker =
+          HostPort.parse(option, server.strip().replaceFirst("^[A-Z_]+://", ""), KAFKA_PORT);
+      if (!broker.host().matches("(?U)[\\w.-]+|[\\p{XDigit}:.]+(%.+)?")) {
+        throw new ConfigException(
+            option
+                + ": "
+                + server
+                + " is not a valid address. Use host:port, with commas between several");
+      }
+      brokers.add(broker);
+    }
+    return List.copyOf(brokers);
   }
 
   private static String describe(ParameterException e) {

@@ -5,7 +5,9 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a command: its streams, its environment, and what must be closed when it ends. */
@@ -16,6 +18,7 @@ public final class Invocation implements AutoCloseable {
   private final Terminal terminal;
   private final Map<String, String> environment;
   private final Closer resources = new Closer();
+  private final Set<ClusterTarget> named = new HashSet<>();
   private @Nullable NettyTransport transport;
 
   public Invocation(Terminal terminal, Map<String, String> environment) {
@@ -43,10 +46,20 @@ public final class Invocation implements AutoCloseable {
     return transport;
   }
 
-  /** Returns a client that is closed when the command ends. */
+  /**
+   * Returns a client that is closed when the command ends. Names the cluster on standard error,
+   * unless its address is on the command line.
+   */
   public ClusterClient connect(ClusterTarget target) throws IOException {
+    return connect(target, CLIENT);
+  }
+
+  public ClusterClient connect(ClusterTarget target, BrokerClientConfig config) throws IOException {
+    if (target.source() != ClusterTarget.Source.ADDRESS && named.add(target)) {
+      terminal.notice("using " + target);
+    }
     return resources.add(
-        ClusterClient.open(transport(), target.servers(), target.security(), CLIENT));
+        ClusterClient.open(transport(), target.servers(), target.security(), config));
   }
 
   @Override

@@ -6,7 +6,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,21 +43,7 @@ public record KafkaClientSecurityConfig(
 
   /** Reads a {@code --command-config} file and reports syntax warnings to the given consumer. */
   public static KafkaClientSecurityConfig read(Path file, Consumer<String> warnings) {
-    ConfigFile source = ConfigFile.ofKafka(file);
-    ConfigFileDiagnostics diagnostics = source.diagnostics(BrokerConfig.PRODUCT, null);
-    diagnostics.warnings().forEach(warnings);
-    for (String key : diagnostics.lines().keySet()) {
-      String lower = key.toLowerCase(Locale.ROOT);
-      boolean security = Stream.of("security.", "ssl.", "sasl.").anyMatch(lower::startsWith);
-      if (security && !key.equals(lower)) {
-        warnings.accept(file + ": " + diagnostics.unknownKey(key, lower));
-      }
-    }
-    try {
-      return of(ConfigProviderResolver.resolve(source.values(), System.getenv()));
-    } catch (ConfigException e) {
-      throw new ConfigException(file + ": " + e.getMessage());
-    }
+    return ClientProperties.read(file, System.getenv(), warnings).security();
   }
 
   /** Returns all entries of a properties file, with its config providers applied. */

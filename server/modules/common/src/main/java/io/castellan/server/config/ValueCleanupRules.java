@@ -60,7 +60,11 @@ enum ValueCleanupRules {
    * whose values are parsed by the {@link #PLAIN} rules.
    */
   private static final Set<String> OTHER_PLAIN_KEYS =
-      Set.of("allow.everyone.if.no.acl.found", "security.protocol", "sasl.mechanism");
+      Set.of(
+          "allow.everyone.if.no.acl.found",
+          "bootstrap.servers",
+          "security.protocol",
+          "sasl.mechanism");
 
   private static final String AUTHORIZER = "authorizer.";
 

@@ -1,5 +1,6 @@
 package io.castellan.server.config.env;
 
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -51,6 +52,18 @@ public final class PropertiesEscapes {
     return ESCAPE
         .matcher(value)
         .replaceAll(escape -> Matcher.quoteReplacement(meaning(escape.group(1))));
+  }
+
+  /** Returns the text of a properties file with these entries, in their order. */
+  public static String format(Map<String, String> entries) {
+    StringBuilder text = new StringBuilder();
+    entries.forEach(
+        (key, value) ->
+            text.append(escape(key).replaceAll("[ :=]", "\\\\$0"))
+                .append('=')
+                .append(escape(value))
+                .append('\n'));
+    return text.toString();
   }
 
   /** Escapes only what a properties file requires, so that scripts can edit the result. */
