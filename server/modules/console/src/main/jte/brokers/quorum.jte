@@ -1,5 +1,5 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
-@import io.castellan.server.console.health.KraftStatus
+@import io.castellan.server.ops.health.KraftStatus
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param KraftStatus model

@@ -1,6 +1,6 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.List
-@import io.castellan.server.console.health.QuorumHealth
+@import io.castellan.server.ops.health.QuorumHealth
 @param String role
 @param List<QuorumHealth.Replica> replicas
 @for(var replica : replicas)

@@ -1,5 +1,5 @@
 <%-- How full a volume is, in the color of the problem that the overview reports for it. --%>
-@import static io.castellan.server.console.health.ClusterProblemDetector.*
+@import static io.castellan.server.ops.health.ClusterProblemDetector.*
 @param Integer percent
 @if(percent == null)
   –

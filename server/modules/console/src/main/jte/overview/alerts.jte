@@ -1,5 +1,5 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
-@import io.castellan.server.console.health.ClusterProblemKind
+@import io.castellan.server.ops.health.ClusterProblemKind
 @import io.castellan.server.console.overview.AlertSummary
 @param AlertSummary alerts
 !{var rules = alerts.rules();}

@@ -1,6 +1,6 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.ops.UrlBuilder
-@import io.castellan.server.console.health.BrokerHealth
+@import io.castellan.server.ops.health.BrokerHealth
 @import io.castellan.server.console.overview.KafkaClusterSummary
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -1,5 +1,5 @@
 @import io.castellan.server.ops.client.EnsembleMember.Role
-@import io.castellan.server.console.health.EnsembleHealth
+@import io.castellan.server.ops.health.EnsembleHealth
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param EnsembleHealth ensemble

@@ -1,13 +1,14 @@
 <%-- The headline, followed by the problems. --%>
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.List
-@import io.castellan.server.console.health.ClusterProblem
-@import io.castellan.server.console.overview.ClusterOverview
+@import io.castellan.server.ops.health.ClusterProblem
+@import io.castellan.server.ops.health.HealthStatus
+@import io.castellan.server.console.health.LinkedProblem
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
-@param ClusterOverview.Status status
+@param HealthStatus status
 @param String headline
-@param List<ClusterProblem> problems
+@param List<LinkedProblem> problems
 @param int unlisted = 0
 !{String tone = switch (status) { case HEALTHY -> "ok"; case WARNING -> "warning"; case CRITICAL -> "error"; case UNKNOWN -> "accent"; };}
 <section class="card health" aria-labelledby="headline">
@@ -20,7 +21,7 @@
   </div>
   @if(!problems.isEmpty())
     <ul class="problems" aria-label="Current problems">
-      @for(ClusterProblem problem : problems)
+      @for(LinkedProblem problem : problems)
         <li>
           <div>
             @if(problem.severity() == ClusterProblem.Severity.CRITICAL)<span class="badge error">Critical</span>@else<span class="badge warning">Warning</span>@endif

@@ -1,5 +1,5 @@
 @import java.util.List
-@import io.castellan.server.console.health.SkippedHealthCheck
+@import io.castellan.server.ops.health.SkippedHealthCheck
 @param List<SkippedHealthCheck> checks
 @if(!checks.isEmpty())
   <section class="not-checked" aria-labelledby="not-checked-title">

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.console.health.ClusterProblemKind;
+import io.castellan.server.ops.health.ClusterProblemKind;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

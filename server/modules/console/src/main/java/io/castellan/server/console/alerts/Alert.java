@@ -1,6 +1,6 @@
 package io.castellan.server.console.alerts;
 
-import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.ops.health.ClusterProblem;
 
 /**
  * A cluster problem that matches the alert rules.

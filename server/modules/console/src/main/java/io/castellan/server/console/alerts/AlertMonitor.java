@@ -4,12 +4,7 @@ import io.castellan.server.config.ConsoleAlertConfig;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.console.health.BrokerHealth;
-import io.castellan.server.console.health.ClusterHealthInspector;
-import io.castellan.server.console.health.ClusterHealthSnapshot;
-import io.castellan.server.console.health.ClusterProblem;
-import io.castellan.server.console.health.ClusterProblemDetector;
-import io.castellan.server.console.health.ClusterProblemKind;
+import io.castellan.server.console.health.GroupLagLookup;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.ClusterMetricSample;
 import io.castellan.server.console.history.MetricSampleListener;
@@ -17,6 +12,12 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.health.BrokerHealth;
+import io.castellan.server.ops.health.ClusterHealthInspector;
+import io.castellan.server.ops.health.ClusterHealthSnapshot;
+import io.castellan.server.ops.health.ClusterProblem;
+import io.castellan.server.ops.health.ClusterProblemDetector;
+import io.castellan.server.ops.health.ClusterProblemKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +50,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
   private AlertMonitor(ClusterConnectionConfig cluster, ClusterMetricHistory history) {
     this.cluster = cluster;
     rules = cluster.config().alerts();
-    inspector = new ClusterHealthInspector(cluster, history);
+    inspector = new ClusterHealthInspector(cluster, new GroupLagLookup(cluster.config(), history));
     tracker = new AlertTracker(rules.holdMs());
     if (rules.mail() != null) {
       senders.add(new AlertSender(new Mailer(rules.mail(), TIMEOUT), BACKOFF));

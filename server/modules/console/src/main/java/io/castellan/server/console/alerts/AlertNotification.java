@@ -1,6 +1,7 @@
 package io.castellan.server.console.alerts;
 
-import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.console.health.LinkedProblem;
+import io.castellan.server.ops.health.ClusterProblem;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.time.Instant;
 import java.util.List;
@@ -40,7 +41,8 @@ record AlertNotification(
       long nowMs) {
     ClusterProblem problem = transition.alert().problem();
     long sinceMs = transition.alert().sinceMs();
-    List<String> affected = problem.affected().stream().map(ClusterProblem.Link::name).toList();
+    List<String> affected =
+        LinkedProblem.of(problem).affected().stream().map(LinkedProblem.Link::name).toList();
     String name = cluster != null ? cluster : clusterId;
     String title = problem.summary() + (name == null ? "" : " (cluster " + name + ")");
     String text =

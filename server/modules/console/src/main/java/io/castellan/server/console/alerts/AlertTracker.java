@@ -1,7 +1,7 @@
 package io.castellan.server.console.alerts;
 
-import io.castellan.server.console.health.ClusterProblem;
-import io.castellan.server.console.health.ClusterProblemKind;
+import io.castellan.server.ops.health.ClusterProblem;
+import io.castellan.server.ops.health.ClusterProblemKind;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;

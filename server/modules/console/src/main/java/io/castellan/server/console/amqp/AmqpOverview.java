@@ -1,20 +1,21 @@
 package io.castellan.server.console.amqp;
 
-import io.castellan.server.console.health.AmqpHealth;
-import io.castellan.server.console.health.ClusterProblem;
-import io.castellan.server.console.health.SkippedHealthCheck;
-import io.castellan.server.console.overview.ClusterOverview;
+import io.castellan.server.console.health.LinkedProblem;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;
+import io.castellan.server.ops.health.AmqpHealth;
+import io.castellan.server.ops.health.Headlines;
+import io.castellan.server.ops.health.HealthStatus;
+import io.castellan.server.ops.health.SkippedHealthCheck;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The health and the totals of an AMQP cluster, as far as one user may see them. */
 public record AmqpOverview(
-    ClusterOverview.Status status,
+    HealthStatus status,
     String headline,
-    @OpenApiDescription("The most severe first") List<ClusterProblem> problems,
+    @OpenApiDescription("The most severe first") List<LinkedProblem> problems,
     List<SkippedHealthCheck> notChecked,
     @OpenApiDescription("Null if the server does not respond") @Nullable Totals totals,
     @OpenApiDescription("Needs the tag monitoring") List<AmqpHealth.Node> nodes) {
@@ -49,18 +50,20 @@ public record AmqpOverview(
 
   static AmqpOverview fetch(ManagementClient api) {
     AmqpHealth health = AmqpHealth.inspect(api);
-    var status = ClusterOverview.Status.of(health.problems(), health.notChecked().isEmpty());
+    var status = HealthStatus.of(health.problems(), health.notChecked().isEmpty());
     String headline =
         switch (status) {
-          case HEALTHY ->
-              "AMQP is healthy: "
-                  + ClusterOverview.all(health.nodes().size(), "node")
-                  + " running without alarms.";
-          case WARNING, CRITICAL -> ClusterOverview.problemHeadline(health.problems());
+          case HEALTHY -> Headlines.healthy(health);
+          case WARNING, CRITICAL -> Headlines.of(health.problems());
           case UNKNOWN -> "There are no problems in what you may see.";
         };
     Totals totals = health.isReachable() ? Totals.of(api.get("/overview")) : null;
     return new AmqpOverview(
-        status, headline, health.problems(), health.notChecked(), totals, health.nodes());
+        status,
+        headline,
+        health.problems().stream().map(LinkedProblem::of).toList(),
+        health.notChecked(),
+        totals,
+        health.nodes());
   }
 }

@@ -2,7 +2,6 @@ package io.castellan.server.console.amqp;
 
 import static io.castellan.server.ops.client.ManagementClient.path;
 
-import io.castellan.server.console.health.AmqpHealth;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
@@ -11,6 +10,7 @@ import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;
+import io.castellan.server.ops.health.AmqpHealth;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.health;
 
-import static io.castellan.server.console.health.ClusterProblemKind.GROWING_LAG;
-import static io.castellan.server.console.health.ClusterProblemKind.HIGH_LAG;
+import static io.castellan.server.ops.health.ClusterProblemKind.GROWING_LAG;
+import static io.castellan.server.ops.health.ClusterProblemKind.HIGH_LAG;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleConfig;
@@ -11,6 +11,9 @@ import io.castellan.server.console.history.GrowingLag;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.DescribePermissionChecker;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.health.ClusterHealthInspector;
+import io.castellan.server.ops.health.SampledGroupLag;
+import io.castellan.server.ops.health.SkippedHealthCheck;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Reads consumer group lag from the console's metric history, limited to the groups and topics that
  * the user may describe.
  */
-final class GroupLagLookup {
+public final class GroupLagLookup implements ClusterHealthInspector.LagSource {
   /**
    * The number of metric samples over which a group's lag must grow before it is reported. A
    * healthy group's lag rises and falls with its commits, so fewer samples would often show growth
@@ -39,17 +42,13 @@ final class GroupLagLookup {
   private final ConsoleConfig config;
   private final ClusterMetricHistory history;
 
-  GroupLagLookup(ConsoleConfig config, ClusterMetricHistory history) {
+  public GroupLagLookup(ConsoleConfig config, ClusterMetricHistory history) {
     this.config = config;
     this.history = history;
   }
 
-  /**
-   * Returns the lag of each group, or null if it is not known.
-   *
-   * @param metadata the topics that the user may describe
-   */
-  @Nullable List<SampledGroupLag> fetch(
+  @Override
+  public @Nullable List<SampledGroupLag> fetch(
       KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedHealthCheck> skipped) {
     ClusterMetricSample sample = history.latestSample();
     String unavailable = history.reasonUnavailable();

@@ -1,9 +1,4 @@
-/**
- * Finds a cluster's current problems, for the console's start page and for alerts. {@link
- * io.castellan.server.console.health.ClusterHealthInspector} collects a snapshot of the cluster,
- * and {@link io.castellan.server.console.health.ClusterProblemDetector} is a pure function of that
- * snapshot.
- */
+/** What the console adds to {@code ops.health}: links to its pages, and lag from its history. */
 @NullMarked
 package io.castellan.server.console.health;
 

@@ -1,12 +1,12 @@
 package io.castellan.server.console.overview;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.health.BrokerHealth;
-import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
-import io.castellan.server.console.health.SampledGroupLag;
 import io.castellan.server.console.history.ClusterMetricHistory.Throughput;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.client.PartitionHealth;
+import io.castellan.server.ops.health.BrokerHealth;
+import io.castellan.server.ops.health.ClusterHealthSnapshot.KafkaState;
+import io.castellan.server.ops.health.SampledGroupLag;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.List;
 import java.util.Map;

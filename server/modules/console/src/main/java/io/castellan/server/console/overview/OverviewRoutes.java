@@ -1,19 +1,20 @@
 package io.castellan.server.console.overview;
 
 import io.castellan.server.console.alerts.AlertMonitor;
-import io.castellan.server.console.health.AmqpHealth;
-import io.castellan.server.console.health.ClusterHealthInspector;
-import io.castellan.server.console.health.ClusterHealthSnapshot;
-import io.castellan.server.console.health.ClusterProblem;
-import io.castellan.server.console.health.ClusterProblemDetector;
-import io.castellan.server.console.health.KraftStatus;
-import io.castellan.server.console.health.SkippedHealthCheck;
+import io.castellan.server.console.health.GroupLagLookup;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.ops.AmqpLoginException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.health.AmqpHealth;
+import io.castellan.server.ops.health.ClusterHealthInspector;
+import io.castellan.server.ops.health.ClusterHealthSnapshot;
+import io.castellan.server.ops.health.ClusterProblem;
+import io.castellan.server.ops.health.ClusterProblemDetector;
+import io.castellan.server.ops.health.KraftStatus;
+import io.castellan.server.ops.health.SkippedHealthCheck;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -63,7 +64,8 @@ public final class OverviewRoutes {
 
   private ClusterHealthInspector inspector(UserSession session) {
     return session.attachment(
-        ClusterHealthInspector.class, () -> new ClusterHealthInspector(cluster, history));
+        ClusterHealthInspector.class,
+        () -> new ClusterHealthInspector(cluster, new GroupLagLookup(cluster.config(), history)));
   }
 
   private ClusterOverview fetch(UserSession session, NoParameters input) {

@@ -1,16 +1,16 @@
 package io.castellan.server.console.alerts;
 
-import static io.castellan.server.console.health.ClusterProblemKind.BROKER_DOWN;
-import static io.castellan.server.console.health.ClusterProblemKind.HIGH_LAG;
+import static io.castellan.server.ops.health.ClusterProblemKind.BROKER_DOWN;
+import static io.castellan.server.ops.health.ClusterProblemKind.HIGH_LAG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.health.BrokerHealth;
-import io.castellan.server.console.health.BrokerHealth.Status;
-import io.castellan.server.console.health.ClusterProblem;
-import io.castellan.server.console.health.ClusterProblemKind;
+import io.castellan.server.ops.health.BrokerHealth;
+import io.castellan.server.ops.health.BrokerHealth.Status;
+import io.castellan.server.ops.health.ClusterProblem;
+import io.castellan.server.ops.health.ClusterProblemKind;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.console.health.ClusterProblemKind;
+import io.castellan.server.ops.health.ClusterProblemKind;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.URI;

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.console.health.LinkedProblem;
 import io.castellan.server.console.history.MetricChartData;
-import io.castellan.server.console.overview.ClusterOverview;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ManagementClient;
+import io.castellan.server.ops.health.HealthStatus;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -35,16 +35,16 @@ class AmqpResponsesTest {
     AmqpOverview overview =
         AmqpOverview.fetch(api(Map.of("/nodes", nodes, "/queues", queues, "/overview", "{}")));
 
-    assertEquals(ClusterOverview.Status.CRITICAL, overview.status());
+    assertEquals(HealthStatus.CRITICAL, overview.status());
     assertEquals(
         List.of(
             "Node rabbit@b has a memory alarm",
             "Node rabbit@b has a disk alarm",
             "2 queues are unavailable",
             "Node rabbit@a is down"),
-        overview.problems().stream().map(ClusterProblem::summary).toList());
+        overview.problems().stream().map(LinkedProblem::summary).toList());
     assertEquals(
-        new ClusterProblem.Link("a&b", "/amqp/queues/details?vhost=%2F&name=a%26b"),
+        new LinkedProblem.Link("a&b", "/amqp/queues/details?vhost=%2F&name=a%26b"),
         overview.problems().get(2).affected().get(0));
   }
 
@@ -62,11 +62,11 @@ class AmqpResponsesTest {
         AmqpOverview.fetch(
             api(Map.of("/nodes", "[]", "/queues", "[]", "/overview", "{}", "/shovels", shovels)));
 
-    assertEquals(ClusterOverview.Status.WARNING, overview.status());
+    assertEquals(HealthStatus.WARNING, overview.status());
     assertEquals(
         List.of("Shovel a&b is terminated", "2 shovels are stuck"),
-        overview.problems().stream().map(ClusterProblem::summary).toList());
-    ClusterProblem terminated = overview.problems().get(0);
+        overview.problems().stream().map(LinkedProblem::summary).toList());
+    LinkedProblem terminated = overview.problems().get(0);
     assertTrue(terminated.impact().endsWith("reports: no exchange 'x'."));
     assertEquals("/amqp/shovels?search=a%26b", terminated.affected().get(0).path());
   }

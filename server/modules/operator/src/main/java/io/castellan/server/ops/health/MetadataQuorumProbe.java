@@ -1,4 +1,4 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeCluster;

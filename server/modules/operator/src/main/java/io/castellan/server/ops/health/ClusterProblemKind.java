@@ -1,8 +1,8 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
 import java.util.Locale;
 
-/** The kinds of problems that the console detects. Causes are listed before their effects. */
+/** The kinds of problems that are detected. Causes are listed before their effects. */
 public enum ClusterProblemKind {
   NO_QUORUM("Ensemble without a quorum"),
   KAFKA_UNREACHABLE("Kafka unreachable"),

@@ -1,4 +1,4 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;

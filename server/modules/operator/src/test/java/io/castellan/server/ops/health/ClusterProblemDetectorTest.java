@@ -1,4 +1,4 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,12 +8,12 @@ import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.kafka.protocol.message.DescribeQuorum.Response.ReplicaState;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.health.BrokerHealth.LogDir;
-import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
-import io.castellan.server.console.health.EnsembleHealth.Member;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.client.EnsembleMember.Role;
+import io.castellan.server.ops.health.BrokerHealth.LogDir;
+import io.castellan.server.ops.health.ClusterHealthSnapshot.KafkaState;
+import io.castellan.server.ops.health.EnsembleHealth.Member;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -56,7 +56,8 @@ class ClusterProblemDetectorTest {
 
     assertEquals(List.of("WARNING broker_down:3", "WARNING under_replicated"), findings());
     assertEquals(
-        List.of(new ClusterProblem.Link("Broker 3", "/brokers/3")), detect().get(0).affected());
+        List.of(new AffectedResource(AffectedResource.ResourceKind.BROKER, "3")),
+        detect().get(0).affected());
     assertEquals("1 partition is under-replicated", detect().get(1).summary());
     assertTrue(detect().get(1).remedy().startsWith("Check broker 3."));
     assertTrue(detect().get(1).impact().endsWith("brokers 1, 2, which must not be stopped now."));
@@ -183,14 +184,14 @@ class ClusterProblemDetectorTest {
   }
 
   @Test
-  void laggingGroupsAreListedLargestFirstWithEncodedLinks() {
+  void laggingGroupsAreListedLargestFirst() {
     lags.add(new SampledGroupLag("a/b", 101, 0, 300_000, 100L, 0));
     lags.add(new SampledGroupLag("slow", 5_000, 1_200, 300_000, 100L, 0));
 
     assertEquals(
         List.of("WARNING high_lag:slow", "WARNING high_lag:a/b", "WARNING growing_lag:slow"),
         findings());
-    assertEquals("/groups/a%2Fb", detect().get(1).affected().get(0).path());
+    assertEquals("a/b", detect().get(1).affected().get(0).name());
     assertEquals(
         "Its lag has grown by 1,200 records in 5 min, to 5,000.", detect().get(2).impact());
   }

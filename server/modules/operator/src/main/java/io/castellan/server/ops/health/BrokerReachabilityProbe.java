@@ -1,11 +1,11 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.health.BrokerHealth.LogDir;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.health.BrokerHealth.LogDir;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

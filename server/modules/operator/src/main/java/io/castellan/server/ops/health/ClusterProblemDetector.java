@@ -1,23 +1,20 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
-import static io.castellan.server.console.health.ClusterProblem.Severity.CRITICAL;
-import static io.castellan.server.console.health.ClusterProblem.Severity.WARNING;
+import static io.castellan.server.ops.health.ClusterProblem.Severity.CRITICAL;
+import static io.castellan.server.ops.health.ClusterProblem.Severity.WARNING;
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static io.castellan.server.text.NumberAndTimeFormatter.duration;
 import static io.castellan.server.text.NumberAndTimeFormatter.number;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.groups.GroupUrlParameters;
-import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
-import io.castellan.server.console.health.ClusterProblem.Link;
-import io.castellan.server.console.health.ClusterProblem.Severity;
 import io.castellan.server.health.StopRule;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
-import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.client.PartitionHealth;
-import io.castellan.server.ops.groups.GroupType;
+import io.castellan.server.ops.health.AffectedResource.ResourceKind;
+import io.castellan.server.ops.health.ClusterHealthSnapshot.KafkaState;
+import io.castellan.server.ops.health.ClusterProblem.Severity;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -43,7 +40,7 @@ public final class ClusterProblemDetector {
   /** The share of the state budget from which new state is about to be refused. */
   private static final double STATE_CRITICAL_SHARE = 0.9;
 
-  private static final int MAX_LINKS = 8;
+  private static final int MAX_LISTED = 8;
 
   private static final Map<String, String> INTERNAL_TOPIC_USERS =
       Map.of(
@@ -80,11 +77,9 @@ public final class ClusterProblemDetector {
 
   private void checkEnsemble(EnsembleHealth ensemble) {
     boolean isZooKeeper = ensemble.type() == EnsembleHealth.Type.ZOOKEEPER;
-    List<Link> links =
+    List<AffectedResource> resources =
         List.of(
-            isZooKeeper
-                ? new Link("Ensemble", "/zookeeper/ensemble")
-                : new Link("Metadata quorum", "/brokers/quorum"));
+            new AffectedResource(isZooKeeper ? ResourceKind.ENSEMBLE : ResourceKind.QUORUM, ""));
     if (!ensemble.hasQuorum()) {
       new Report(ClusterProblemKind.NO_QUORUM, "", CRITICAL)
           .summary(isZooKeeper ? "ZooKeeper has no quorum" : "The metadata quorum has no leader")
@@ -97,7 +92,7 @@ public final class ClusterProblemDetector {
                       + " they reach each other on the ports of their server.N lines."
                   : "Start a majority of the controllers. If they are running, check that they"
                       + " reach each other at the addresses in controller.quorum.voters.")
-          .affects(links);
+          .affects(resources);
       return;
     }
     for (EnsembleHealth.Member member : ensemble.members()) {
@@ -111,7 +106,7 @@ public final class ClusterProblemDetector {
             .remedy(
                 "Start the server. If it is running, its log says why it cannot join the leader."
                     + " Do not restart another member until it is back.")
-            .affects(links);
+            .affects(resources);
       } else if (member.recordsBehind() != null) {
         new Report(ClusterProblemKind.VOTER_BEHIND, member.name(), WARNING)
             .summary(
@@ -124,7 +119,7 @@ public final class ClusterProblemDetector {
                 "It fetches the metadata log, but does not catch up. If another voter fails, changes may have to wait for it.")
             .remedy(
                 "A new voter catches up by itself. Otherwise, check its disk, its network and its log. Do not restart another voter until it has caught up.")
-            .affects(links);
+            .affects(resources);
       }
     }
   }
@@ -210,7 +205,7 @@ public final class ClusterProblemDetector {
           .remedy(
               "An election takes a few seconds. If this lasts, check that the ensemble has a quorum"
                   + " and that the brokers reach it; their logs show failed connections.")
-          .affects(List.of(new Link("Brokers", "/brokers")));
+          .affects(List.of());
     }
     Set<Integer> neededBrokers = checkPartitions(kafka);
     for (BrokerHealth broker : kafka.brokers()) {
@@ -280,7 +275,7 @@ public final class ClusterProblemDetector {
                   + ". If their data is lost, an unclean leader election"
                   + " (kafka-leader-election.sh --election-type unclean) lets an out-of-sync"
                   + " replica lead, which loses the records that it lacks.")
-          .affects(offline.links());
+          .affects(offline.resources());
     }
     if (underMinIsr.total > 0) {
       new Report(ClusterProblemKind.UNDER_MIN_ISR, "", CRITICAL)
@@ -291,7 +286,7 @@ public final class ClusterProblemDetector {
                   + underMinIsr.brokerNames()
                   + ". To accept writes with less durability meanwhile, lower the topic's"
                   + " min.insync.replicas.")
-          .affects(underMinIsr.links());
+          .affects(underMinIsr.resources());
     }
     if (underReplicated.total > 0) {
       new Report(ClusterProblemKind.UNDER_REPLICATED, "", WARNING)
@@ -308,7 +303,7 @@ public final class ClusterProblemDetector {
                   + underReplicated.brokerNames()
                   + ". Replicas catch up by themselves after a restart or a reassignment. If they"
                   + " do not, look at the disk, the network and any replication throttle.")
-          .affects(underReplicated.links());
+          .affects(underReplicated.resources());
     }
     Set<Integer> needed = new HashSet<>(offline.brokers);
     needed.addAll(underMinIsr.brokers);
@@ -321,7 +316,7 @@ public final class ClusterProblemDetector {
         .impact(cause)
         .remedy(
             "Fix that cause; the broker keeps retrying. Meanwhile, records in remote storage may be unreadable, and the disks fill, because a segment stays until it is uploaded.")
-        .affects(List.of(new Link("Largest topics", "/topics?sort=size")));
+        .affects(List.of());
   }
 
   /** A coordinator's topic keeps the one replica that it got while the cluster had one broker. */
@@ -349,11 +344,7 @@ public final class ClusterProblemDetector {
                     + " --reassignment-json-file "
                     + name
                     + ".json --execute")
-            .affects(
-                List.of(
-                    new Link(name, UrlBuilder.path("topics", name)),
-                    new Link(
-                        "Download the plan", UrlBuilder.path("topics", name, "replication-plan"))));
+            .affects(List.of(new AffectedResource(ResourceKind.TOPIC, name)));
       }
     }
   }
@@ -371,8 +362,8 @@ public final class ClusterProblemDetector {
               "Start the broker; if it is running, its log says what it waits for. If it is gone for good, reassign its replicas, and remove it with kafka-cluster.sh unregister. Records that only it had are then lost.")
           .affects(
               broker.replicas() > 0
-                  ? links(broker)
-                  : List.of(new Link("Metadata quorum", "/brokers/quorum")));
+                  ? resources(broker)
+                  : List.of(new AffectedResource(ResourceKind.QUORUM, "")));
     } else if (broker.status() == BrokerHealth.Status.DOWN) {
       new Report(ClusterProblemKind.BROKER_DOWN, id, isNeededForWrites ? CRITICAL : WARNING)
           .summary("Broker " + id + " is down")
@@ -383,7 +374,7 @@ public final class ClusterProblemDetector {
           .remedy(
               "Start the broker; the end of its log says why it stopped. If it is gone for good,"
                   + " start a new broker with the same id, or reassign its replicas. Records that only it had are then lost.")
-          .affects(links(broker));
+          .affects(resources(broker));
     } else if (broker.status() == BrokerHealth.Status.UNREACHABLE) {
       new Report(ClusterProblemKind.BROKER_UNREACHABLE, id, CRITICAL)
           .summary("Broker " + id + " is unreachable at its advertised address " + broker.address())
@@ -392,7 +383,7 @@ public final class ClusterProblemDetector {
               "Set the broker's advertised.listeners to an address that clients can reach, and"
                   + " check DNS and firewalls. A broker that has just crashed also looks like this"
                   + " until its session expires.")
-          .affects(links(broker));
+          .affects(resources(broker));
     }
   }
 
@@ -405,7 +396,7 @@ public final class ClusterProblemDetector {
           .impact("The replicas in " + directory.path() + " are unavailable.")
           .remedy(
               "The broker's log has the I/O error. Repair or mount the disk, and restart the broker. Replacing it, or removing the directory from log.dirs, loses the partitions that have no in-sync replica elsewhere.")
-          .affects(links(broker));
+          .affects(resources(broker));
     } else if (used != null && used >= DISK_WARNING_PERCENT) {
       new Report(
               ClusterProblemKind.LOG_DIR_FILLING,
@@ -419,12 +410,12 @@ public final class ClusterProblemDetector {
                   + " left. Produce requests fail once it is full.")
           .remedy(
               "Enlarge the volume, or reassign replicas to other brokers. A lower retention.ms or retention.bytes also frees space, but deletes the oldest records, read or not.")
-          .affects(List.of(links(broker).get(0), new Link("Largest topics", "/topics?sort=size")));
+          .affects(resources(broker));
     }
   }
 
-  private static List<Link> links(BrokerHealth broker) {
-    return List.of(new Link("Broker " + broker.id(), UrlBuilder.path("brokers", broker.id())));
+  private static List<AffectedResource> resources(BrokerHealth broker) {
+    return List.of(new AffectedResource(ResourceKind.BROKER, Integer.toString(broker.id())));
   }
 
   private void checkTransactions(KafkaState kafka) {
@@ -460,7 +451,7 @@ public final class ClusterProblemDetector {
             hanging.stream()
                 .map(HangingTransaction::partition)
                 .distinct()
-                .map(id -> new Link(id.toString(), UrlBuilder.path("topics", id.topic())))
+                .map(id -> new AffectedResource(ResourceKind.PARTITION, id.toString(), id.topic()))
                 .toList());
   }
 
@@ -473,18 +464,18 @@ public final class ClusterProblemDetector {
             ? "The group has no members and has not committed since the previous sample. Start its consumers. Deleting the group ends this report, but loses its committed offsets."
             : "Check that the group's consumers are running and are not stuck on one partition. If they"
                 + " are too slow, add consumers, up to the number of partitions.";
-    GroupUrlParameters group = GroupUrlParameters.of(lag.group(), GroupType.CLASSIC);
-    List<Link> links = List.of(new Link(group.displayName(), group.url()));
+    var group = new AffectedResource(ResourceKind.GROUP, lag.group());
+    List<AffectedResource> resources = List.of(group);
     if (lag.isAboveThreshold()) {
       new Report(ClusterProblemKind.HIGH_LAG, lag.group(), WARNING)
-          .summary("Group " + group.displayName() + " is " + count(lag.lag(), "record") + " behind")
+          .summary("Group " + group.label() + " is " + count(lag.lag(), "record") + " behind")
           .impact("Its configured threshold is " + number(lag.threshold()) + ".")
           .remedy(remedy)
-          .affects(links);
+          .affects(resources);
     }
     if (lag.growth() > 0) {
       new Report(ClusterProblemKind.GROWING_LAG, lag.group(), WARNING)
-          .summary("Group " + group.displayName() + " is falling behind")
+          .summary("Group " + group.label() + " is falling behind")
           .impact(
               "Its lag has grown by "
                   + count(lag.growth(), "record")
@@ -494,7 +485,7 @@ public final class ClusterProblemDetector {
                   + number(lag.lag())
                   + ".")
           .remedy(remedy)
-          .affects(links);
+          .affects(resources);
     }
   }
 
@@ -522,11 +513,11 @@ public final class ClusterProblemDetector {
           + brokers.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    /** Returns links to the affected topics, sorted by descending number of affected partitions. */
-    List<Link> links() {
+    /** Returns the affected topics, sorted by descending number of affected partitions. */
+    List<AffectedResource> resources() {
       return countByTopic.entrySet().stream()
           .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
-          .map(topic -> new Link(topic.getKey(), UrlBuilder.path("topics", topic.getKey())))
+          .map(topic -> new AffectedResource(ResourceKind.TOPIC, topic.getKey()))
           .toList();
     }
   }
@@ -570,8 +561,8 @@ public final class ClusterProblemDetector {
       return this;
     }
 
-    void affects(List<Link> links) {
-      List<Link> shown = links.stream().limit(MAX_LINKS).toList();
+    void affects(List<AffectedResource> resources) {
+      List<AffectedResource> shown = resources.stream().limit(MAX_LISTED).toList();
       problems.add(
           new ClusterProblem(
               kind,
@@ -582,7 +573,7 @@ public final class ClusterProblemDetector {
               Objects.requireNonNull(remedy),
               command,
               shown,
-              links.size() - shown.size()));
+              resources.size() - shown.size()));
     }
   }
 }

@@ -1,4 +1,4 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
 import io.castellan.server.ops.OpenApiDescription;
 import java.util.List;
@@ -11,7 +11,7 @@ public record SkippedHealthCheck(
             "The kinds of problems whose absence proves nothing until this check runs again")
         List<ClusterProblemKind> kinds) {
 
-  SkippedHealthCheck(String what, String reason, ClusterProblemKind... kinds) {
+  public SkippedHealthCheck(String what, String reason, ClusterProblemKind... kinds) {
     this(what, reason, List.of(kinds));
   }
 }

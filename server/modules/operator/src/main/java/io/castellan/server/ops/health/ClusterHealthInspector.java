@@ -1,23 +1,22 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
-import static io.castellan.server.console.health.ClusterProblemKind.ENSEMBLE_MEMBER_DOWN;
-import static io.castellan.server.console.health.ClusterProblemKind.HANGING_TRANSACTIONS;
-import static io.castellan.server.console.health.ClusterProblemKind.KAFKA_UNREACHABLE;
-import static io.castellan.server.console.health.ClusterProblemKind.LOG_DIR_FILLING;
-import static io.castellan.server.console.health.ClusterProblemKind.LOG_DIR_OFFLINE;
-import static io.castellan.server.console.health.ClusterProblemKind.NO_QUORUM;
+import static io.castellan.server.ops.health.ClusterProblemKind.ENSEMBLE_MEMBER_DOWN;
+import static io.castellan.server.ops.health.ClusterProblemKind.HANGING_TRANSACTIONS;
+import static io.castellan.server.ops.health.ClusterProblemKind.KAFKA_UNREACHABLE;
+import static io.castellan.server.ops.health.ClusterProblemKind.LOG_DIR_FILLING;
+import static io.castellan.server.ops.health.ClusterProblemKind.LOG_DIR_OFFLINE;
+import static io.castellan.server.ops.health.ClusterProblemKind.NO_QUORUM;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
-import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
-import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterAuthorizedOperations;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.EnsembleStatus;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.ZooKeeperSession;
+import io.castellan.server.ops.health.ClusterHealthSnapshot.KafkaState;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -30,11 +29,22 @@ import org.jspecify.annotations.Nullable;
  * fails or is not permitted is recorded as skipped, and the others still run. Thread-safe.
  */
 public final class ClusterHealthInspector implements AutoCloseable {
+  /** Knows the groups' lag and its growth, for which it needs a history. */
+  public interface LagSource {
+    /**
+     * Returns the lag of each group, or null if it is not known.
+     *
+     * @param metadata the topics that the user may describe
+     */
+    @Nullable List<SampledGroupLag> fetch(
+        KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedHealthCheck> skipped);
+  }
+
   private static final String NEEDS_DESCRIBE = "This needs Describe permission on the cluster.";
 
   private final ClusterConnectionConfig cluster;
   private final @Nullable ZooKeeperSession zooKeeper;
-  private final GroupLagLookup lags;
+  private final LagSource lags;
   private final StateUsageProbe stateProbe;
   private final HangingTransactionFinder transactions = new HangingTransactionFinder();
   private final MetadataQuorumProbe quorumProbe = new MetadataQuorumProbe();
@@ -48,9 +58,9 @@ public final class ClusterHealthInspector implements AutoCloseable {
   /**
    * Creates a cluster health inspector. It opens no connection until the first health check runs.
    */
-  public ClusterHealthInspector(ClusterConnectionConfig cluster, ClusterMetricHistory history) {
+  public ClusterHealthInspector(ClusterConnectionConfig cluster, LagSource lags) {
     this.cluster = cluster;
-    lags = new GroupLagLookup(cluster.config(), history);
+    this.lags = lags;
     stateProbe = new StateUsageProbe(cluster.servers());
     zooKeeper = cluster.config().zooKeeper() == null ? null : new ZooKeeperSession(cluster, null);
     mayDescribeCluster = !restrictsAccess();

@@ -1,4 +1,4 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.client.EnsembleMember;

@@ -1,22 +1,20 @@
-package io.castellan.server.console.health;
+package io.castellan.server.ops.health;
 
-import static io.castellan.server.console.health.ClusterProblemKind.AMQP_ALARM;
-import static io.castellan.server.console.health.ClusterProblemKind.AMQP_NODE_DOWN;
-import static io.castellan.server.console.health.ClusterProblemKind.AMQP_UNREACHABLE;
-import static io.castellan.server.console.health.ClusterProblemKind.QUEUES_UNAVAILABLE;
-import static io.castellan.server.console.health.ClusterProblemKind.SHOVELS_STUCK;
-import static io.castellan.server.console.health.ClusterProblemKind.SHOVELS_TERMINATED;
+import static io.castellan.server.ops.health.ClusterProblemKind.AMQP_ALARM;
+import static io.castellan.server.ops.health.ClusterProblemKind.AMQP_NODE_DOWN;
+import static io.castellan.server.ops.health.ClusterProblemKind.AMQP_UNREACHABLE;
+import static io.castellan.server.ops.health.ClusterProblemKind.QUEUES_UNAVAILABLE;
+import static io.castellan.server.ops.health.ClusterProblemKind.SHOVELS_STUCK;
+import static io.castellan.server.ops.health.ClusterProblemKind.SHOVELS_TERMINATED;
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
-import io.castellan.server.console.health.ClusterProblem.Link;
-import io.castellan.server.console.health.ClusterProblem.Severity;
 import io.castellan.server.ops.AmqpLoginException;
-import io.castellan.server.ops.AmqpName;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;
+import io.castellan.server.ops.health.AffectedResource.ResourceKind;
+import io.castellan.server.ops.health.ClusterProblem.Severity;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -45,7 +43,7 @@ public record AmqpHealth(
 
   private static final Set<String> UNAVAILABLE_STATES =
       Set.of("down", "crashed", "stopped", "minority");
-  private static final int MAX_LINKS = 5;
+  private static final int MAX_LISTED = 5;
 
   /** A node of the cluster. The figures of a node that is down are null. */
   public record Node(
@@ -219,13 +217,13 @@ public record AmqpHealth(
 
   private static ClusterProblem shovelProblem(
       ClusterProblemKind kind, List<ApiValue> shovels, String state, String reason, String remedy) {
-    List<Link> links =
+    List<AffectedResource> listed =
         shovels.stream()
-            .limit(MAX_LINKS)
+            .limit(MAX_LISTED)
             .map(shovel -> shovel.text("name"))
-            .map(name -> new Link(name, UrlBuilder.withParameter("/amqp/shovels", "search", name)))
+            .map(name -> new AffectedResource(ResourceKind.SHOVEL, name))
             .toList();
-    String first = "Shovel " + links.get(0).name();
+    String first = "Shovel " + listed.get(0).name();
     return new ClusterProblem(
         kind,
         "",
@@ -234,19 +232,21 @@ public record AmqpHealth(
         "Messages do not reach their destination. " + first + " reports: " + reason + ".",
         remedy,
         null,
-        links,
-        shovels.size() - links.size());
+        listed,
+        shovels.size() - listed.size());
   }
 
   private static void checkQueues(ManagementClient client, List<ClusterProblem> problems) {
-    List<Link> queues =
+    List<AffectedResource> queues =
         client.get("/queues?disable_stats=true&columns=vhost,name,state").stream()
             .filter(queue -> isUnavailable(queue.text("state")))
-            .map(queue -> new AmqpName(queue.text("vhost"), queue.text("name")))
-            .map(queue -> new Link(queue.name(), queue.queueUrl()))
+            .map(
+                queue ->
+                    new AffectedResource(
+                        ResourceKind.QUEUE, queue.text("name"), queue.text("vhost")))
             .toList();
     if (!queues.isEmpty()) {
-      int listed = Math.min(queues.size(), MAX_LINKS);
+      int listed = Math.min(queues.size(), MAX_LISTED);
       problems.add(
           new ClusterProblem(
               QUEUES_UNAVAILABLE,
