@@ -1,7 +1,7 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.amqp.QueueMessages
 @import io.castellan.server.ops.AmqpName
-@import io.castellan.server.console.messages.KeyValueDisplayFormat
+@import io.castellan.server.ops.records.KeyValueDisplayFormat
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param QueueMessages.Query input

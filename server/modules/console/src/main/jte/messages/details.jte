@@ -1,10 +1,10 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.List
 @import io.castellan.server.ops.UrlBuilder
-@import io.castellan.server.console.messages.KeyValueDisplayFormat
+@import io.castellan.server.ops.records.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.DisplayedRecord
 @import io.castellan.server.console.messages.SingleKafkaRecordReader
-@import io.castellan.server.console.messages.TransactionStatus
+@import io.castellan.server.ops.records.TransactionStatus
 @import io.castellan.server.ops.topics.InternalTopics
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -1,6 +1,6 @@
 <%-- Selects how a field of the form for a new record is turned into bytes. --%>
 @import java.util.Locale
-@import io.castellan.server.console.messages.FieldEncoding
+@import io.castellan.server.ops.records.FieldEncoding
 @param String name
 @param String label
 @param FieldEncoding selected

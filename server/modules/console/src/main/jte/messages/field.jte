@@ -1,6 +1,6 @@
 <%-- The whole key or value of a record. --%>
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
-@import io.castellan.server.console.messages.KeyValueDisplayFormat
+@import io.castellan.server.ops.records.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.RecordFieldDisplayText
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

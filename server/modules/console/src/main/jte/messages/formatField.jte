@@ -1,4 +1,4 @@
-@import io.castellan.server.console.messages.KeyValueDisplayFormat
+@import io.castellan.server.ops.records.KeyValueDisplayFormat
 @param String label
 @param String name
 @param KeyValueDisplayFormat selected

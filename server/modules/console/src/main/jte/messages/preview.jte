@@ -1,7 +1,7 @@
 <%-- The first bytes of a key, a value or a header value, in a table cell. --%>
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.messages.RecordFieldDisplayText
-@import io.castellan.server.console.messages.KeyValueDisplayFormat
+@import io.castellan.server.ops.records.KeyValueDisplayFormat
 @param RecordFieldDisplayText data
 @if(data == null)
   <span class="muted">null</span>

@@ -1,5 +1,5 @@
 <%-- Marks a record that a read_committed consumer does not receive. --%>
-@import io.castellan.server.console.messages.TransactionStatus
+@import io.castellan.server.ops.records.TransactionStatus
 @param TransactionStatus status
 @if(status == TransactionStatus.ABORTED)
   <span class="badge error">Aborted</span>

@@ -1,6 +1,6 @@
 @import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.schemas.SchemaDetails
-@import io.castellan.server.console.schemas.SchemaLabels
+@import io.castellan.server.ops.schemas.SchemaLabels
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param SchemaDetails model

@@ -1,7 +1,7 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.Objects
 @import io.castellan.server.ops.UrlBuilder
-@import io.castellan.server.console.schemas.SchemaLabels
+@import io.castellan.server.ops.schemas.SchemaLabels
 @import io.castellan.server.console.schemas.SubjectList
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -1,4 +1,4 @@
-@import io.castellan.server.console.schemas.SchemaLabels
+@import io.castellan.server.ops.schemas.SchemaLabels
 @import io.castellan.server.console.schemas.SubjectDetails
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

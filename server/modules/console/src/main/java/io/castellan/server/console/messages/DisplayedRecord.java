@@ -3,6 +3,8 @@ package io.castellan.server.console.messages;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.TimestampType;
 import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.records.RecordFormats;
+import io.castellan.server.ops.records.TransactionStatus;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;

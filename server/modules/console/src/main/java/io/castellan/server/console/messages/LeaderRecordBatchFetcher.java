@@ -14,6 +14,7 @@ import io.castellan.server.ops.ResponseTooLargeException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
+import io.castellan.server.ops.records.FetchedBatch;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

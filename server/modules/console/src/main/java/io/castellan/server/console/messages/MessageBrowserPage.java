@@ -3,6 +3,8 @@ package io.castellan.server.console.messages;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.records.RecordDecoder;
+import io.castellan.server.ops.records.RecordFilter;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +47,7 @@ public record MessageBrowserPage(
       RecordDecoder decoder) {
     RecordFilter filter;
     try {
-      filter = RecordFilter.of(query, decoder.timer());
+      filter = query.filter(decoder.timer());
     } catch (OperationException e) {
       return new Outcome(
           null, e.getMessage(), session.kafka().topic(query.topic()).partitions().size());
@@ -59,7 +61,7 @@ public record MessageBrowserPage(
       UserSession session,
       MessageBrowserQuery query,
       RecordDecoder decoder) {
-    return fetch(reader, session, query, RecordFilter.of(query, decoder.timer()), decoder);
+    return fetch(reader, session, query, query.filter(decoder.timer()), decoder);
   }
 
   private static MessageBrowserPage fetch(

@@ -4,6 +4,10 @@ import io.castellan.server.ops.OffsetTimestampParser;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.records.KeyValueDisplayFormat;
+import io.castellan.server.ops.records.RecordFilter;
+import io.castellan.server.ops.records.RecordFormats;
+import io.castellan.server.ops.records.WorkTimer;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -176,5 +180,10 @@ public record MessageBrowserQuery(
       throw OperationException.badRequest("limit must be from 1 to " + maxLimit + ".");
     }
     return limit == null ? defaultLimit : limit;
+  }
+
+  RecordFilter filter(WorkTimer timer) {
+    return RecordFilter.of(
+        new RecordFilter.Query(exactKey, key, value, header, regex, where), formats(), timer);
   }
 }

@@ -1,6 +1,7 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.ops.ApiJson;
+import io.castellan.server.ops.records.Decoded;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;

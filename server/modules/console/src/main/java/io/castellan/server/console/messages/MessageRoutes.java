@@ -6,6 +6,7 @@ import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.records.RecordDecoder;
 import java.util.Locale;
 
 /** The pages and API endpoints for browsing, searching, producing and exporting records. */
@@ -18,7 +19,8 @@ public final class MessageRoutes {
   public static void addTo(RouteTable routes, RegistryAccess registry, TopicGuard guard) {
     TopicMessageReader reader = new TopicMessageReader();
     RouteHandler<MessageBrowserQuery, RecordDecoder> decoders =
-        (session, query) -> RecordDecoder.of(query.topic(), query.formats(), registry, session);
+        (session, query) ->
+            TopicMessageReader.decoder(query.topic(), query.formats(), registry, session);
     routes.query(
         MESSAGES,
         "Browse, search or tail a topic's records",
@@ -59,7 +61,7 @@ public final class MessageRoutes {
                     reader,
                     session,
                     input,
-                    RecordDecoder.of(input.topic(), input.formats(), registry, session)))
+                    TopicMessageReader.decoder(input.topic(), input.formats(), registry, session)))
         .page("messages/details.jte");
     routes.query(
         MESSAGES + "/{partition}/{offset}/{part}",

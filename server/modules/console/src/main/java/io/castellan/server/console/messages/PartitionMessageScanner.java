@@ -1,6 +1,7 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.ops.records.FetchedBatch;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,9 +1,16 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.schemas.RegistryAccess;
-import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.records.Decoded;
+import io.castellan.server.ops.records.FieldEncoding;
+import io.castellan.server.ops.records.JsonIndenter;
+import io.castellan.server.ops.records.KeyValueDisplayFormat;
+import io.castellan.server.ops.records.RecordDecoder;
+import io.castellan.server.ops.records.RecordFormats;
+import io.castellan.server.ops.records.StoredFields;
+import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.ParsedSchema;
 import java.nio.ByteBuffer;
@@ -69,7 +76,7 @@ public record ProduceForm(
     }
     RecordFormats formats =
         RecordFormats.of(input.keyView(), input.view(), KeyValueDisplayFormat.JSON);
-    RecordDecoder decoder = RecordDecoder.of(topic, formats, schemas, session);
+    RecordDecoder decoder = TopicMessageReader.decoder(topic, formats, schemas, session);
     ScanEntry record =
         reader.readOne(
             session.kafka(), topic, input.partition(), input.offset(), decoder, MAX_EDITED_BYTES);

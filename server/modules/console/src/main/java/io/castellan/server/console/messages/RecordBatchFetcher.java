@@ -1,5 +1,6 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.server.ops.records.FetchedBatch;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -5,6 +5,11 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.ops.records.FetchedBatch;
+import io.castellan.server.ops.records.FilterCandidate;
+import io.castellan.server.ops.records.StoredFields;
+import io.castellan.server.ops.records.TransactionStatus;
+import io.castellan.server.ops.records.WorkTimer;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
@@ -108,7 +113,9 @@ final class RecordBatchScanner {
     StoredFields fields = StoredFields.of(record);
     return new Match(
         ScanEntry.copyOf(partition, record, attributes, options.maxFieldBytes()),
-        options.decoder().mayDecode(fields) ? fields.copy() : null);
+        options.decoder().mayDecode(fields)
+            ? fields.copy(RecordScanLimiter.MAX_DECODED_BYTES)
+            : null);
   }
 
   private static ScanEntry.BatchAttributes attributes(

@@ -1,9 +1,11 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.records.Decoded;
+import io.castellan.server.ops.records.JsonIndenter;
+import io.castellan.server.ops.records.KeyValueDisplayFormat;
+import io.castellan.server.ops.records.RecordText;
 import io.netty.buffer.Unpooled;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
@@ -147,21 +149,7 @@ public record RecordFieldDisplayText(
    * control characters other than tab and line breaks.
    */
   static @Nullable String decodeText(ScanEntry.Field field) {
-    byte[] bytes = field.bytes();
-    for (byte b : bytes) {
-      if ((b >= 0 && b < ' ' && b != '\t' && b != '\n' && b != '\r') || b == 0x7f) {
-        return null;
-      }
-    }
-    CharBuffer text = CharBuffer.allocate(bytes.length);
-    // A truncated key or value may end in the middle of a UTF-8 character, which is not an error.
-    boolean endOfInput = !field.isTruncated();
-    return StandardCharsets.UTF_8
-            .newDecoder()
-            .decode(ByteBuffer.wrap(bytes), text, endOfInput)
-            .isError()
-        ? null
-        : text.flip().toString();
+    return RecordText.decode(field.bytes(), !field.isTruncated());
   }
 
   /**

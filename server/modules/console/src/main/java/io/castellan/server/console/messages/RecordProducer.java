@@ -6,7 +6,6 @@ import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.console.schemas.RegistryAccess;
-import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KeyPartitioner;
@@ -14,8 +13,8 @@ import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
-import io.castellan.server.schemas.Framing;
-import io.castellan.server.schemas.InvalidDataException;
+import io.castellan.server.ops.records.FieldEncoding;
+import io.castellan.server.ops.schemas.RegistryClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -238,11 +237,6 @@ final class RecordProducer {
       @Nullable Integer schemaId,
       @Nullable String message) {
     int id = schemaId != null ? schemaId : registry.version(subject, null).id();
-    try {
-      return Framing.frame(id, registry.schema(id).encode(json, message));
-    } catch (InvalidDataException e) {
-      throw OperationException.badRequest(
-          "The " + field + " does not match schema " + id + ". " + e.getMessage());
-    }
+    return registry.encode(field, json, id, message);
   }
 }

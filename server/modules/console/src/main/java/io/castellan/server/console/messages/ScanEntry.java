@@ -4,6 +4,10 @@ import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.kafka.protocol.record.TimestampType;
+import io.castellan.server.ops.records.Decoded;
+import io.castellan.server.ops.records.RecordDecoder;
+import io.castellan.server.ops.records.StoredFields;
+import io.castellan.server.ops.records.TransactionStatus;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -31,12 +35,6 @@ record ScanEntry(
     List<Header> headers,
     int headerCount,
     @Nullable String problem) {
-
-  /**
-   * The maximum number of headers that are parsed per record. A header can take as little as 2
-   * bytes in a batch, but takes far more on the heap.
-   */
-  private static final int MAX_HEADERS = 10_000;
 
   /**
    * The estimated heap overhead of one scanned record or record header, in addition to its content
@@ -88,7 +86,7 @@ record ScanEntry(
   static ScanEntry copyOf(int partition, Record record, BatchAttributes batch, int maxFieldBytes) {
     List<Header> headers = new ArrayList<>();
     int bytesLeft = maxFieldBytes;
-    for (RecordHeader header : headersOf(record)) {
+    for (RecordHeader header : StoredFields.headersOf(record)) {
       bytesLeft -= header.key().length() + OVERHEAD_BYTES;
       if (bytesLeft < 0) {
         break;
@@ -139,11 +137,6 @@ record ScanEntry(
     BatchAttributes unknown = new BatchAttributes(TransactionStatus.NONE, null, null);
     return new ScanEntry(
         partition, offset, lastOffset, -1, unknown, null, null, List.of(), 0, problem);
-  }
-
-  /** Returns a record's headers, or none if there are too many to hold in memory. */
-  static List<RecordHeader> headersOf(Record record) {
-    return record.headerCount() > MAX_HEADERS ? List.of() : record.headers();
   }
 
   /**

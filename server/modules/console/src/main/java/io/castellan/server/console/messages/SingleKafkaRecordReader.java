@@ -4,6 +4,9 @@ import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.records.KeyValueDisplayFormat;
+import io.castellan.server.ops.records.RecordDecoder;
+import io.castellan.server.ops.records.RecordFormats;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

@@ -2,6 +2,7 @@ package io.castellan.server.console.messages;
 
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.records.RecordDecoder;
 import java.util.List;
 
 /** One part of an export file. The client requests the parts in turn and concatenates them. */
@@ -26,7 +27,7 @@ record TopicExportFileChunk(
         reader.read(
             session.kafka(),
             query,
-            RecordFilter.of(query, decoder.timer()),
+            query.filter(decoder.timer()),
             query.decode() || query.hasFilter() ? decoder : RecordDecoder.none(),
             query.limitOr(MAX_RECORDS, MAX_RECORDS),
             RecordScanLimiter.MAX_DECODED_BYTES);

@@ -1,10 +1,17 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.server.console.schemas.RegistryAccess;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.OffsetTimestampParser;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
+import io.castellan.server.ops.records.ExactKey;
+import io.castellan.server.ops.records.RecordDecoder;
+import io.castellan.server.ops.records.RecordFilter;
+import io.castellan.server.ops.records.RecordFormats;
+import io.castellan.server.ops.schemas.RegistryClient;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -152,7 +159,7 @@ final class TopicMessageReader {
             .sorted(Comparator.comparingInt(PartitionOffsetRange::partition))
             .limit(SAMPLED_PARTITIONS)
             .toList();
-    List<ScanEntry> sample = new ArrayList<>();
+    List<ExactKey.Placement> sample = new ArrayList<>();
     for (boolean newestFirst : List.of(false, true)) {
       var options =
           new TopicScanOptions(
@@ -162,7 +169,12 @@ final class TopicMessageReader {
               false,
               SAMPLED_RECORDS,
               SAMPLED_KEY_BYTES);
-      sample.addAll(scan(kafka, offsets, ranges, options).records());
+      for (ScanEntry record : scan(kafka, offsets, ranges, options).records()) {
+        ScanEntry.Field stored = record.key();
+        if (stored != null && !stored.isTruncated()) {
+          sample.add(new ExactKey.Placement(stored.prefix(), record.partition()));
+        }
+      }
     }
     Integer partition = key.locate(sample, offsets.partitionCount());
     return offsets.available().size() == offsets.partitionCount() ? partition : null;
@@ -305,5 +317,13 @@ final class TopicMessageReader {
 
   private static long size(List<PartitionOffsetRange> ranges) {
     return ranges.stream().mapToLong(PartitionOffsetRange::size).sum();
+  }
+
+  /** Returns a decoder for one request. */
+  static RecordDecoder decoder(
+      String topic, RecordFormats formats, RegistryAccess registry, UserSession session) {
+    RegistryClient client = registry.isConfigured() ? registry.client(session) : null;
+    return new RecordDecoder(
+        topic, formats, () -> client, RecordScanLimiter.MAX_DECODED_BYTES, true);
   }
 }

@@ -1,5 +1,8 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.server.ops.records.RecordDecoder;
+import io.castellan.server.ops.records.RecordFilter;
+
 /**
  * The options of a topic scan: which records it returns, and in which order.
  *

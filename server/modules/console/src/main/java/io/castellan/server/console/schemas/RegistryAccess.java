@@ -5,6 +5,9 @@ import io.castellan.server.console.web.UserSession;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.schemas.RegistryClient;
+import io.castellan.server.ops.schemas.RemoteRegistry;
+import io.castellan.server.ops.schemas.SchemaCache;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -12,13 +15,14 @@ import org.jspecify.annotations.Nullable;
 
 /** What the requests to one cluster's schema registry share. Thread-safe. */
 public final class RegistryAccess {
+  private static final int TIMEOUT_MS = 3_000;
+
   /**
    * How long calls fail at once after a slow failure, so that a hung registry holds few workers.
    */
   private static final long BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  private static final long SLOW_NANOS =
-      TimeUnit.MILLISECONDS.toNanos(RemoteRegistry.TIMEOUT_MS / 2);
+  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS / 2);
 
   private final ClusterConnectionConfig cluster;
   private final SchemaCache cache = new SchemaCache(System::nanoTime);
@@ -37,7 +41,10 @@ public final class RegistryAccess {
   /** Returns a client for one console request, or fails if there is no registry. */
   public RegistryClient client(UserSession session) {
     HttpUrl url = cluster.config().registryUrl();
-    HttpApi api = url == null ? cluster.servers().schemaRegistry() : new RemoteRegistry(url);
+    HttpApi api =
+        url == null
+            ? cluster.servers().schemaRegistry()
+            : new RemoteRegistry(url, null, TIMEOUT_MS);
     if (api == null) {
       throw OperationException.notFound(
           "No schema registry is configured. Set castellan.schema.registry.listener to run one, or"
@@ -47,15 +54,8 @@ public final class RegistryAccess {
     String authorization = Objects.requireNonNullElse(trusted ? session.authorization() : null, "");
     String address = session.clientAddress();
     return new RegistryClient(
-        (path, body) ->
-            call(
-                api,
-                new HttpApi.Request(
-                    body == null ? "GET" : "POST",
-                    path,
-                    authorization,
-                    address,
-                    body == null ? "" : body)),
+        (method, path, body) ->
+            call(api, new HttpApi.Request(method, path, authorization, address, body)),
         cache,
         address + " " + authorization);
   }

@@ -2,6 +2,7 @@ package io.castellan.server.console.schemas;
 
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaType;
 import java.util.List;

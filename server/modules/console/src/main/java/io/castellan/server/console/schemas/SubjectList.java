@@ -3,6 +3,7 @@ package io.castellan.server.console.schemas;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.schemas.SchemaType;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.records.JsonIndenter;
+import io.castellan.server.ops.records.KeyValueDisplayFormat;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;

@@ -11,6 +11,12 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.record.TimestampType;
 import io.castellan.server.kafkaclient.KeyPartitioner;
+import io.castellan.server.ops.records.FetchedBatch;
+import io.castellan.server.ops.records.KeyValueDisplayFormat;
+import io.castellan.server.ops.records.RecordDecoder;
+import io.castellan.server.ops.records.RecordFilter;
+import io.castellan.server.ops.records.RecordFormats;
+import io.castellan.server.ops.records.WorkTimer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -271,8 +277,10 @@ class TopicScanResultTest {
   }
 
   private static RecordFilter contains(String text) {
-    Substring substring = new Substring(text, KeyValueDisplayFormat.AUTO);
-    return new RecordFilter(List.of(record -> substring.isIn(record.value())), null);
+    return RecordFilter.of(
+        new RecordFilter.Query(null, null, text, null, null, null),
+        RecordFormats.of(null, null, KeyValueDisplayFormat.AUTO),
+        new WorkTimer(System::nanoTime));
   }
 
   private static List<Long> offsets(List<ScanEntry> records) {

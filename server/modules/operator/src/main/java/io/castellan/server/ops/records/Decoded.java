@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param schemaMissing whether the bytes name a schema that could not be loaded, so that the text
  *     is a guess
  */
-record Decoded(
+public record Decoded(
     @Nullable String format,
     @Nullable String text,
     boolean truncated,
@@ -26,7 +26,7 @@ record Decoded(
     return new Decoded(null, null, false, schemaId, false, problem);
   }
 
-  Decoded truncate(int maxChars) {
+  public Decoded truncate(int maxChars) {
     if (text == null || text.length() <= maxChars) {
       return this;
     }

@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.castellan.server.ops.OperationException;
 import java.util.concurrent.TimeUnit;
@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  * that it reads do not. A scan stops after the soft limit, at the end of a batch, and the next
  * request continues it. A batch that reaches the hard limit fails the request.
  */
-final class WorkTimer {
+public final class WorkTimer {
   private static final long SOFT_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int HARD_SECONDS = 10;
   private static final int READS_PER_CHECK = 256;
@@ -20,7 +20,7 @@ final class WorkTimer {
   private long startNanos;
   private int depth;
 
-  WorkTimer(LongSupplier nanoClock) {
+  public WorkTimer(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
   }
 
@@ -54,7 +54,12 @@ final class WorkTimer {
     }
   }
 
-  boolean isSpent() {
+  /** Starts again, for a command, which limits only the time of each record. */
+  public void reset() {
+    spentNanos = 0;
+  }
+
+  public boolean isSpent() {
     return spentNanos >= SOFT_NANOS;
   }
 

@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import dev.cel.common.CelIssue;
@@ -33,7 +33,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A condition on a record in the Common Expression Language (CEL), for one console request.
+ * A condition on a record in the Common Expression Language (CEL), for one search.
  *
  * <p>CEL has no loops or recursion, but that alone bounds neither time nor memory. So nothing can
  * build a string or a list from a record's, the functions that are not linear in their input are
@@ -195,7 +195,7 @@ final class FilterExpression {
   /** As in Kafka's {@code lastHeader}, the last one of a name counts. */
   private static Map<String, Object> headers(FilterCandidate record) {
     Map<String, Object> headers = new HashMap<>();
-    for (RecordHeader header : ScanEntry.headersOf(record.record())) {
+    for (RecordHeader header : StoredFields.headersOf(record.record())) {
       byte[] bytes = header.value();
       headers.put(
           header.key(),

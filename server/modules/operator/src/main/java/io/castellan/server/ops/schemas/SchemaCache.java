@@ -1,4 +1,4 @@
-package io.castellan.server.console.schemas;
+package io.castellan.server.ops.schemas;
 
 import io.castellan.server.schemas.ParsedSchema;
 import java.util.Iterator;
@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The schemas that recently decoded a record. Thread-safe. */
-final class SchemaCache {
+public final class SchemaCache {
   /** A parsed schema takes about ten times the heap of its text. */
   private static final long MAX_CHARS = 1 << 20;
 
@@ -27,7 +27,7 @@ final class SchemaCache {
 
   private record Entry(ParsedSchema schema, long chars, long loadedNanos) {}
 
-  SchemaCache(LongSupplier nanoClock) {
+  public SchemaCache(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
   }
 

@@ -1,4 +1,4 @@
-package io.castellan.server.console.schemas;
+package io.castellan.server.ops.schemas;
 
 import io.castellan.server.schemas.SchemaType;
 

@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import com.fasterxml.jackson.core.JsonParser;
 import io.castellan.server.json.JsonFactories;
@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Indents JSON by changing only whitespace, so numbers, escapes and repeated names stay as they
  * are.
  */
-final class JsonIndenter {
+public final class JsonIndenter {
 
   private JsonIndenter() {}
 
@@ -17,7 +17,7 @@ final class JsonIndenter {
    * Returns the JSON text with indentation. Returns null if the text is not JSON, or is nested so
    * deeply that indenting would make it far longer.
    */
-  static @Nullable String indent(String json) {
+  public static @Nullable String indent(String json) {
     if (!isJson(json)) {
       return null;
     }

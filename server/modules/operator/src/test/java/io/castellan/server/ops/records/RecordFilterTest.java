@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -162,14 +162,12 @@ class RecordFilterTest {
     assertNull(key.locate(sample(1, crc32), 7), "one record may agree by chance");
   }
 
-  private static List<ScanEntry> sample(int count, Function<byte[], Integer> partitioner) {
-    var batch = new ScanEntry.BatchAttributes(TransactionStatus.NONE, null, null);
-    List<ScanEntry> records = new ArrayList<>();
+  private static List<ExactKey.Placement> sample(int count, Function<byte[], Integer> partitioner) {
+
+    List<ExactKey.Placement> records = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       byte[] key = ("key-" + i).getBytes(UTF_8);
-      var field = new ScanEntry.Field(Unpooled.wrappedBuffer(key), key.length);
-      records.add(
-          new ScanEntry(partitioner.apply(key), i, i, 0, batch, field, null, List.of(), 0, null));
+      records.add(new ExactKey.Placement(Unpooled.wrappedBuffer(key), partitioner.apply(key)));
     }
     return records;
   }
@@ -189,7 +187,7 @@ class RecordFilterTest {
             List.of(new RecordHeader("retry-count", new byte[] {'2'})))
         .finish();
     Records entry = new Records().wrap(batch);
-    try (EntryReader reader = new EntryReader(RecordScanLimiter.MAX_RECORD_BYTES)) {
+    try (EntryReader reader = new EntryReader(1 << 20)) {
       entry.next();
       reader.open(entry);
       reader.next();

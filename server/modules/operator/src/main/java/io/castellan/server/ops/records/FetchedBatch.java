@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param content the stored bytes; null if the batch is too large or too corrupt to read
  * @param problem why there is no content
  */
-record FetchedBatch(
+public record FetchedBatch(
     long firstOffset,
     long lastOffset,
     boolean control,
@@ -27,7 +27,7 @@ record FetchedBatch(
     @Nullable ByteBuf content,
     @Nullable String problem) {
 
-  static FetchedBatch unreadable(long firstOffset, long lastOffset, String problem) {
+  public static FetchedBatch unreadable(long firstOffset, long lastOffset, String problem) {
     return new FetchedBatch(firstOffset, lastOffset, false, TransactionStatus.NONE, null, problem);
   }
 
@@ -36,7 +36,7 @@ record FetchedBatch(
    *
    * @param aborted the aborted transactions of a read_committed fetch; null for read_uncommitted
    */
-  static List<FetchedBatch> split(
+  public static List<FetchedBatch> split(
       ByteBuf bytes, long fetchOffset, @Nullable List<Fetch.Response.AbortedTransaction> aborted) {
     PriorityQueue<Fetch.Response.AbortedTransaction> notStarted =
         new PriorityQueue<>(

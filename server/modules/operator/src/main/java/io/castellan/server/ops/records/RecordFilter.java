@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.ops.OperationException;
@@ -11,23 +11,37 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The conditions of one search. A record must meet all of them. */
-final class RecordFilter {
-  static final RecordFilter ALL = new RecordFilter(List.of(), null);
+public final class RecordFilter {
+  public static final RecordFilter ALL = new RecordFilter(List.of(), null);
 
   /** The cheapest first. */
   private final List<Predicate<FilterCandidate>> conditions;
 
   private final @Nullable FilterExpression expression;
 
-  RecordFilter(List<Predicate<FilterCandidate>> conditions, @Nullable FilterExpression expression) {
+  /**
+   * The conditions as a user wrote them. Key, value and header are substrings.
+   *
+   * @param where an expression in CEL
+   */
+  public record Query(
+      @Nullable String exactKey,
+      @Nullable String key,
+      @Nullable String value,
+      @Nullable String header,
+      @Nullable String regex,
+      @Nullable String where) {}
+
+  private RecordFilter(
+      List<Predicate<FilterCandidate>> conditions, @Nullable FilterExpression expression) {
     this.conditions = conditions;
     this.expression = expression;
   }
 
   /** Compiles a query's filters, and fails with 400 if one is invalid. */
-  static RecordFilter of(MessageBrowserQuery query, WorkTimer timer) {
+  public static RecordFilter of(Query query, RecordFormats formats, WorkTimer timer) {
     List<Predicate<FilterCandidate>> conditions = new ArrayList<>();
-    RecordFormats formats = query.formats();
+
     if (query.exactKey() != null) {
       conditions.add(new ExactKey(query.exactKey(), formats.key())::matches);
     }
@@ -51,11 +65,11 @@ final class RecordFilter {
         conditions, query.where() == null ? null : new FilterExpression(query.where(), timer));
   }
 
-  boolean isEmpty() {
+  public boolean isEmpty() {
     return conditions.isEmpty() && expression == null;
   }
 
-  boolean matches(FilterCandidate record) {
+  public boolean matches(FilterCandidate record) {
     for (Predicate<FilterCandidate> condition : conditions) {
       if (!condition.test(record)) {
         return false;
@@ -65,12 +79,12 @@ final class RecordFilter {
   }
 
   /** Returns a likely mistake in the filter that the records so far point to, or null. */
-  @Nullable String hint() {
+  public @Nullable String hint() {
     return expression == null ? null : expression.hint();
   }
 
   private static boolean hasHeader(FilterCandidate record, Substring substring) {
-    for (RecordHeader header : ScanEntry.headersOf(record.record())) {
+    for (RecordHeader header : StoredFields.headersOf(record.record())) {
       byte[] name = (header.key() + "=").getBytes(StandardCharsets.UTF_8);
       byte[] content = header.value();
       if (substring.isIn(

@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -45,7 +45,7 @@ final class InternalRecords {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
   private static final Codecs CODECS = Codecs.interpreted();
   private static final MessageDecodeLimits LIMITS =
-      new MessageDecodeLimits(SchemaLimits.MAX_VALUES, RecordScanLimiter.MAX_DECODED_BYTES, true);
+      new MessageDecodeLimits(SchemaLimits.MAX_VALUES, 4 << 20, true);
 
   /** A record type, under the name of Apache Kafka's schema. */
   private record Type(String name, Class<? extends Record> key, Class<? extends Record> value) {}

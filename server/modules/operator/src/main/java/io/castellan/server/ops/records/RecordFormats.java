@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.castellan.server.ops.UrlBuilder;
 import java.util.Objects;
@@ -6,11 +6,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The formats in which a request reads keys and values. */
 public record RecordFormats(KeyValueDisplayFormat key, KeyValueDisplayFormat value) {
-  static final RecordFormats RAW =
+  public static final RecordFormats RAW =
       new RecordFormats(KeyValueDisplayFormat.HEX, KeyValueDisplayFormat.HEX);
 
   /** A {@code view} also applies to keys, unless it is scalar: a count rarely has a numeric key. */
-  static RecordFormats of(
+  public static RecordFormats of(
       @Nullable KeyValueDisplayFormat keyView,
       @Nullable KeyValueDisplayFormat view,
       KeyValueDisplayFormat byDefault) {
@@ -27,7 +27,7 @@ public record RecordFormats(KeyValueDisplayFormat key, KeyValueDisplayFormat val
         value.isScalar() ? value.parameter() : null);
   }
 
-  KeyValueDisplayFormat header() {
+  public KeyValueDisplayFormat header() {
     return value.isRaw() ? value : KeyValueDisplayFormat.AUTO;
   }
 }

@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.castellan.server.ops.OperationException;
 import java.nio.ByteBuffer;
@@ -32,7 +32,7 @@ public enum FieldEncoding {
   }
 
   /** Returns the encoding of what a scalar format shows of that many bytes, or null if none. */
-  static @Nullable FieldEncoding ofScalar(KeyValueDisplayFormat format, int sizeBytes) {
+  public static @Nullable FieldEncoding ofScalar(KeyValueDisplayFormat format, int sizeBytes) {
     return switch (format) {
       case INTEGER -> sizeBytes == Integer.BYTES ? INT32 : sizeBytes == Long.BYTES ? INT64 : null;
       case DOUBLE -> sizeBytes == Double.BYTES ? DOUBLE : null;
@@ -42,7 +42,7 @@ public enum FieldEncoding {
   }
 
   /** Encodes text, or fails with 400 and the name of the form's field. */
-  byte[] encode(String field, String text) {
+  public byte[] encode(String field, String text) {
     byte[] bytes = tryEncode(text);
     if (bytes == null) {
       throw OperationException.badRequest(field + " is not " + expectation + ".");
@@ -51,7 +51,7 @@ public enum FieldEncoding {
   }
 
   /** Returns null if the text is not valid, or needs a schema. */
-  byte @Nullable [] tryEncode(String text) {
+  public byte @Nullable [] tryEncode(String text) {
     String word = text.strip();
     try {
       return switch (this) {

@@ -1,16 +1,20 @@
-package io.castellan.server.console.schemas;
+package io.castellan.server.ops.schemas;
 
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.HttpApi;
+import io.castellan.server.http.HttpApi.Response;
+import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** A schema registry in another process, Castellan's or any other. */
-record RemoteRegistry(HttpUrl url) implements HttpApi {
-  static final int TIMEOUT_MS = 3_000;
+public record RemoteRegistry(HttpUrl url, @Nullable TlsContext tls, int timeoutMs)
+    implements HttpApi {
 
   private static final int MAX_RESPONSE_BYTES = 16 << 20;
   private static final String MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
@@ -25,7 +29,7 @@ record RemoteRegistry(HttpUrl url) implements HttpApi {
     }
     String target = url.target().replaceFirst("/$", "") + request.target();
     BlockingHttpClient.Response response;
-    try (var http = new BlockingHttpClient(null, TIMEOUT_MS, MAX_RESPONSE_BYTES)) {
+    try (var http = new BlockingHttpClient(tls, timeoutMs, MAX_RESPONSE_BYTES)) {
       response =
           http.send(
               request.method(),

@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 /** The outcome of the transaction that a record belongs to. */
 public enum TransactionStatus {

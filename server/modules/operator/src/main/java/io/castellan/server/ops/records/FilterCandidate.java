@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.castellan.kafka.protocol.record.Record;
 import io.netty.buffer.ByteBuf;
@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A record that a filter examines. Its key and value are decoded once, and only if needed. */
-final class FilterCandidate {
+public final class FilterCandidate {
   private final int partition;
   private final Record record;
   private final Field key;
@@ -17,7 +17,7 @@ final class FilterCandidate {
   static final class Field {
     private final @Nullable ByteBuf bytes;
     private @Nullable Supplier<@Nullable Decoded> decoder;
-    private @Nullable String decoded;
+    private @Nullable Decoded decoded;
 
     private Field(@Nullable ByteBuf bytes, Supplier<@Nullable Decoded> decoder) {
       this.bytes = bytes;
@@ -28,14 +28,19 @@ final class FilterCandidate {
       return bytes;
     }
 
-    /** Returns the decoded text, or null if the console shows the stored bytes. */
-    @Nullable String decoded() {
+    /** Returns null if there is nothing to decode. */
+    @Nullable Decoded result() {
       if (decoder != null) {
-        Decoded result = decoder.get();
-        decoded = result == null ? null : result.text();
+        decoded = decoder.get();
         decoder = null;
       }
       return decoded;
+    }
+
+    /** Returns the decoded text, or null if the stored bytes are shown. */
+    @Nullable String decoded() {
+      Decoded result = result();
+      return result == null ? null : result.text();
     }
 
     /** Returns the decoded text, or else the bytes as UTF-8; null for a null field. */
@@ -45,7 +50,7 @@ final class FilterCandidate {
     }
   }
 
-  FilterCandidate(int partition, Record record, RecordDecoder decoder) {
+  public FilterCandidate(int partition, Record record, RecordDecoder decoder) {
     this.partition = partition;
     this.record = record;
     key = new Field(record.key(), () -> decoder.key(StoredFields.of(record)));

@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;

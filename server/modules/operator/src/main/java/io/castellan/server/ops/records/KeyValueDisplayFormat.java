@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import java.util.Locale;
 import java.util.stream.IntStream;
@@ -42,7 +42,7 @@ public enum KeyValueDisplayFormat {
   }
 
   /** Returns whether this format shows the stored bytes, whatever their schema. */
-  boolean isRaw() {
+  public boolean isRaw() {
     return this == TEXT || this == HEX;
   }
 

@@ -1,4 +1,4 @@
-package io.castellan.server.console.schemas;
+package io.castellan.server.ops.schemas;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
@@ -8,6 +8,9 @@ import io.castellan.server.json.JsonMappers;
 import io.castellan.server.ops.ApiJson;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.schemas.CompatibilityLevel;
+import io.castellan.server.schemas.Framing;
+import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.ParsedSchema;
 import io.castellan.server.schemas.SchemaLimits;
@@ -23,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls Confluent's schema registry API as one user, for one console request. The methods block,
- * and fail with a {@link OperationException} that has the registry's reason.
+ * Calls Confluent's schema registry API as one user, for one console request or one command. The
+ * methods block, and fail with a {@link OperationException} that has the registry's reason.
  */
 public final class RegistryClient {
   /** The time after which a console request makes no further call. */
@@ -41,13 +44,14 @@ public final class RegistryClient {
   private final Transport transport;
   private final SchemaCache cache;
   private final String identity;
+  private final boolean timeLimited;
   private long spentNanos;
   private long loadNanos;
   private long receivedChars;
 
-  /** Sends a POST request, or a GET request if the body is null. */
-  interface Transport {
-    HttpApi.Response send(String path, @Nullable String body);
+  /** Sends a request, whose body may be empty. */
+  public interface Transport {
+    HttpApi.Response send(String method, String path, String body);
   }
 
   /** One version of a subject. */
@@ -56,25 +60,42 @@ public final class RegistryClient {
   /** A subject's version that has a given schema. */
   public record Usage(String subject, int version) {}
 
-  /** The registry's verdict on a proposed schema. */
-  record Verdict(boolean compatible, List<String> messages) {}
-
   /**
-   * Creates a client.
+   * Creates a client for one page, whose calls share a time limit.
    *
    * @param identity the address and the credentials that the transport presents; secret
    */
-  RegistryClient(Transport transport, SchemaCache cache, String identity) {
+  public RegistryClient(Transport transport, SchemaCache cache, String identity) {
+    this(transport, cache, identity, true);
+  }
+
+  /** Creates a client for a command, which may run for days, and whose schemas do not expire. */
+  RegistryClient(Transport transport) {
+    this(transport, new SchemaCache(() -> 0), "", false);
+  }
+
+  private RegistryClient(
+      Transport transport, SchemaCache cache, String identity, boolean timeLimited) {
+    this.timeLimited = timeLimited;
     this.transport = transport;
     this.cache = cache;
     this.identity = identity;
   }
 
-  List<String> subjects() {
-    return call("/subjects", null).valueStream().map(JsonNode::asText).sorted().toList();
+  public List<String> subjects() {
+    return subjects(false);
   }
 
-  List<Integer> versions(String subject) {
+  /** Returns the subjects, optionally with the soft-deleted ones. */
+  public List<String> subjects(boolean deleted) {
+    return call(deleted ? "/subjects?deleted=true" : "/subjects", null)
+        .valueStream()
+        .map(JsonNode::asText)
+        .sorted()
+        .toList();
+  }
+
+  public List<Integer> versions(String subject) {
     return call(path("subjects", subject, "versions"), null)
         .valueStream()
         .map(JsonNode::asInt)
@@ -90,16 +111,18 @@ public final class RegistryClient {
         subject, found.path("version").asInt(), found.path("id").asInt(), schemaText(found));
   }
 
-  String compatibilityLevel(String subject) {
-    JsonNode config = find(path("config", subject) + "?defaultToGlobal=true", null);
+  /** Returns the level that applies to a subject, or the global one for null. */
+  public String compatibilityLevel(@Nullable String subject) {
+    JsonNode config =
+        subject == null ? null : find(path("config", subject) + "?defaultToGlobal=true", null);
     return (config == null ? call("/config", null) : config).path("compatibilityLevel").asText();
   }
 
-  SchemaText text(int id) {
+  public SchemaText text(int id) {
     return schemaText(call(path("schemas", "ids", id), null));
   }
 
-  List<Usage> usages(int id) {
+  public List<Usage> usages(int id) {
     return call(path("schemas", "ids", id, "versions"), null)
         .valueStream()
         .map(usage -> new Usage(usage.path("subject").asText(), usage.path("version").asInt()))
@@ -107,24 +130,90 @@ public final class RegistryClient {
   }
 
   /** Asks whether a schema could be the subject's next version, without registering it. */
-  Verdict check(String subject, SchemaText schema) {
-    String body =
-        ApiJson.write(
-            Map.of(
-                "schema",
-                schema.text(),
-                "schemaType",
-                schema.type(),
-                "references",
-                schema.references()));
+  public SchemaVerdict check(String subject, SchemaText schema) {
+    String body = body(schema);
     String path = "/compatibility" + path("subjects", subject, "versions");
     JsonNode verdict = find(path + "?verbose=true", body);
     if (verdict == null) { // Karapace and older registries only check against one version.
       verdict = call(path + "/latest?verbose=true", body);
     }
-    return new Verdict(
+    return new SchemaVerdict(
         verdict.path("is_compatible").asBoolean(),
-        verdict.path("messages").valueStream().map(JsonNode::asText).toList());
+        SchemaVerdict.reasonsIn(
+            verdict.path("messages").valueStream().map(JsonNode::asText).toList()));
+  }
+
+  /** Registers a schema, or finds the version that has it already. */
+  public Version register(String subject, SchemaText schema, boolean normalize) {
+    String query = normalize ? "?normalize=true" : "";
+    JsonNode created = call(path("subjects", subject, "versions") + query, body(schema));
+    // Older registries respond with only the id.
+    JsonNode found =
+        created.path("version").asInt() > 0
+            ? created
+            : call(path("subjects", subject) + query, body(schema));
+    return new Version(subject, found.path("version").asInt(), created.path("id").asInt(), schema);
+  }
+
+  /** Deletes one version, or all for null, and returns their numbers. */
+  public List<Integer> delete(String subject, @Nullable Integer version, boolean permanent) {
+    String path =
+        version == null
+            ? path("subjects", subject)
+            : path("subjects", subject, "versions", version);
+    if (permanent) {
+      try {
+        call("DELETE", path, "");
+      } catch (OperationException e) {
+        // A soft deletion must come first, and may have been made before.
+        if (e.status() != 404) {
+          throw e;
+        }
+      }
+    }
+    JsonNode deleted = call("DELETE", permanent ? path + "?permanent=true" : path, "");
+    return deleted.isInt()
+        ? List.of(deleted.asInt())
+        : deleted.valueStream().map(JsonNode::asInt).toList();
+  }
+
+  /** Sets the level of a subject, or the global one for null. */
+  public void setCompatibilityLevel(@Nullable String subject, CompatibilityLevel level) {
+    call(
+        "PUT",
+        subject == null ? "/config" : path("config", subject),
+        ApiJson.write(Map.of("compatibility", level)));
+  }
+
+  /** Returns the id of the Kafka cluster that stores the schemas. */
+  String clusterId() {
+    return call("/v1/metadata/id", null).at("/scope/clusters/kafka-cluster").asText();
+  }
+
+  private static String body(SchemaText schema) {
+    return ApiJson.write(
+        Map.of(
+            "schema",
+            schema.text(),
+            "schemaType",
+            schema.type(),
+            "references",
+            schema.references()));
+  }
+
+  /**
+   * Encodes JSON behind a schema id, as Confluent's serializers do.
+   *
+   * @param field what an error calls the JSON, such as {@code key}
+   * @param message a Protobuf message, or null for the first
+   */
+  public byte[] encode(String field, String json, int id, @Nullable String message) {
+    try {
+      return Framing.frame(id, schema(id).encode(json, message));
+    } catch (InvalidDataException e) {
+      throw OperationException.badRequest(
+          "The " + field + " does not match schema " + id + ". " + e.getMessage());
+    }
   }
 
   public ParsedSchema schema(int id) {
@@ -140,7 +229,7 @@ public final class RegistryClient {
     ParsedSchema schema = cache.get(key);
     if (schema == null) {
       long charsBefore = receivedChars;
-      if (loadNanos > MAX_LOAD_NANOS) {
+      if (timeLimited && loadNanos > MAX_LOAD_NANOS) {
         throw OperationException.unavailable(
             "The records have too many large schemas for one page.");
       }
@@ -156,7 +245,7 @@ public final class RegistryClient {
   }
 
   /** Parses a schema, and fetches those that it references. */
-  ParsedSchema parse(SchemaText schema) {
+  public ParsedSchema parse(SchemaText schema) {
     try {
       return SchemaParser.parse(
           schema,
@@ -221,11 +310,15 @@ public final class RegistryClient {
   }
 
   private JsonNode call(String path, @Nullable String body) {
-    if (spentNanos > MAX_NANOS) {
+    return call(body == null ? "GET" : "POST", path, body == null ? "" : body);
+  }
+
+  private JsonNode call(String method, String path, String body) {
+    if (timeLimited && spentNanos > MAX_NANOS) {
       throw OperationException.unavailable("The schema registry took too long for this page.");
     }
     long startNanos = System.nanoTime();
-    HttpApi.Response response = transport.send(path, body);
+    HttpApi.Response response = transport.send(method, path, body);
     spentNanos += System.nanoTime() - startNanos;
     String text = response.body();
     receivedChars += text.length();
@@ -234,7 +327,7 @@ public final class RegistryClient {
       throw failure(
           response.status(), json.path("message").asText("HTTP status " + response.status()));
     }
-    if (!json.isContainerNode()) {
+    if (!json.isContainerNode() && !(method.equals("DELETE") && json.isInt())) {
       throw new OperationException(
           502, "The schema registry's response is not JSON, or is too large.");
     }

@@ -1,9 +1,10 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -13,20 +14,28 @@ import org.jspecify.annotations.Nullable;
  * @param keyId the header in which newer serializers name the key's schema, in place of a prefix
  * @param valueId the same for the value
  */
-record StoredFields(
+public record StoredFields(
     @Nullable ByteBuf key,
     @Nullable ByteBuf value,
     @Nullable ByteBuf keyId,
     @Nullable ByteBuf valueId) {
 
-  static final String KEY_ID = "__key_schema_id";
-  static final String VALUE_ID = "__value_schema_id";
+  public static final String KEY_ID = "__key_schema_id";
+  public static final String VALUE_ID = "__value_schema_id";
+
+  /** A header can take as little as 2 bytes in a batch, but takes far more on the heap. */
+  private static final int MAX_HEADERS = 10_000;
+
+  /** Returns a record's headers, or none if there are too many to hold in memory. */
+  public static List<RecordHeader> headersOf(Record record) {
+    return record.headerCount() > MAX_HEADERS ? List.of() : record.headers();
+  }
 
   /** Returns a view that is valid as long as the record. */
-  static StoredFields of(Record record) {
+  public static StoredFields of(Record record) {
     ByteBuf keyId = null;
     ByteBuf valueId = null;
-    for (RecordHeader header : ScanEntry.headersOf(record)) {
+    for (RecordHeader header : headersOf(record)) {
       byte[] bytes = header.value();
       if (bytes != null && header.key().equals(KEY_ID)) {
         keyId = Unpooled.wrappedBuffer(bytes);
@@ -38,17 +47,19 @@ record StoredFields(
   }
 
   /** Returns a copy. It has enough of a field that is too large to decode to tell that it is. */
-  StoredFields copy() {
-    return new StoredFields(copy(key), copy(value), keyId, valueId);
+  public StoredFields copy(int maxDecodedBytes) {
+    return new StoredFields(
+        copy(key, maxDecodedBytes + 1), copy(value, maxDecodedBytes + 1), keyId, valueId);
   }
 
-  private static @Nullable ByteBuf copy(@Nullable ByteBuf bytes) {
+  private static @Nullable ByteBuf copy(@Nullable ByteBuf bytes, int maxBytes) {
     return bytes == null
         ? null
-        : ScanEntry.Field.copyOf(bytes, RecordScanLimiter.MAX_DECODED_BYTES + 1).prefix();
+        : Unpooled.copiedBuffer(
+            bytes.slice(bytes.readerIndex(), Math.min(maxBytes, bytes.readableBytes())));
   }
 
-  int sizeBytes() {
+  public int sizeBytes() {
     return Stream.of(key, value, keyId, valueId)
         .mapToInt(b -> b == null ? 0 : b.readableBytes())
         .sum();

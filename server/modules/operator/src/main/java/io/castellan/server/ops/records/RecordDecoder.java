@@ -1,12 +1,10 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.console.schemas.RegistryAccess;
-import io.castellan.server.console.schemas.RegistryClient;
-import io.castellan.server.console.schemas.SchemaLabels;
-import io.castellan.server.console.web.UserSession;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.schemas.RegistryClient;
+import io.castellan.server.ops.schemas.SchemaLabels;
 import io.castellan.server.ops.topics.InternalTopics;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.InvalidDataException;
@@ -22,6 +20,7 @@ import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -32,12 +31,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the keys and values of one topic for one console request: numbers, Kafka's internal
- * records, and records that name their schema. A failure is a result and not an exception, so that
- * it spoils only its own record.
+ * Decodes the keys and values of one topic for one search: numbers, Kafka's internal records, and
+ * records that name their schema. A failure is a result and not an exception, so that it spoils
+ * only its own record.
  */
-final class RecordDecoder {
-  static final String NOT_DECODED = "Some records are not decoded, so a filter may miss them. ";
+public final class RecordDecoder {
+  public static final String NOT_DECODED =
+      "Some records are not decoded, so a filter may miss them. ";
 
   private static final int GUID_HEADER_BYTES = 17;
   private static final int MAX_WARNINGS = 3;
@@ -45,8 +45,10 @@ final class RecordDecoder {
 
   private final String topic;
   private final RecordFormats formats;
-  private final @Nullable RegistryClient registry;
-  private final WorkTimer timer;
+  private final Supplier<@Nullable RegistryClient> registry;
+  private final int maxBytes;
+  private final boolean guesses;
+  private final WorkTimer timer = new WorkTimer(System::nanoTime);
   private final Map<Object, String> lookupFailures = new HashMap<>();
   private final Set<String> warnings = new LinkedHashSet<>();
 
@@ -61,36 +63,54 @@ final class RecordDecoder {
     }
   }
 
-  RecordDecoder(
-      String topic, RecordFormats formats, @Nullable RegistryClient registry, WorkTimer timer) {
+  /**
+   * Creates a decoder.
+   *
+   * @param registry asked only when a record names a schema
+   * @param maxBytes the limit for a field, and for its decoded text
+   * @param guesses whether to read what it can of a record whose schema is missing
+   */
+  public RecordDecoder(
+      String topic,
+      RecordFormats formats,
+      Supplier<@Nullable RegistryClient> registry,
+      int maxBytes,
+      boolean guesses) {
     this.topic = topic;
     this.formats = formats;
     this.registry = registry;
-    this.timer = timer;
-  }
-
-  static RecordDecoder of(
-      String topic, RecordFormats formats, RegistryAccess registry, UserSession session) {
-    RegistryClient client = registry.isConfigured() ? registry.client(session) : null;
-    return new RecordDecoder(topic, formats, client, new WorkTimer(System::nanoTime));
+    this.maxBytes = maxBytes;
+    this.guesses = guesses;
   }
 
   /** Returns a decoder that leaves all bytes as they are. */
-  static RecordDecoder none() {
-    return new RecordDecoder("", RecordFormats.RAW, null, new WorkTimer(System::nanoTime));
+  public static RecordDecoder none() {
+    return new RecordDecoder("", RecordFormats.RAW, () -> null, 0, false);
   }
 
-  WorkTimer timer() {
+  public WorkTimer timer() {
     return timer;
   }
 
   /** Returns why the registry could not provide a schema that it may have. */
-  Set<String> warnings() {
-    return warnings;
+  public List<String> warnings() {
+    return warnings.stream().map(reason -> NOT_DECODED + reason).toList();
+  }
+
+  /** Returns the first reason in {@link #warnings}, or null. */
+  @Nullable String registryFailure() {
+    return warnings.isEmpty() ? null : warnings.iterator().next();
+  }
+
+  /** Returns the name of the Protobuf message in a field, or null. */
+  @Nullable String messageName(ByteBuf bytes, @Nullable ByteBuf idHeader) {
+    Framed framed = unframe(bytes, idHeader);
+    ParsedSchema schema = framed == null ? null : lookUp(framed.id());
+    return framed == null || schema == null ? null : schema.messageName(framed.payload());
   }
 
   /** Returns false if neither the key nor the value would be decoded. It costs little. */
-  boolean mayDecode(StoredFields fields) {
+  public boolean mayDecode(StoredFields fields) {
     return mayDecode(formats.key(), fields.key(), fields.keyId())
         || mayDecode(formats.value(), fields.value(), fields.valueId());
   }
@@ -106,13 +126,13 @@ final class RecordDecoder {
   }
 
   /** Returns null if there is nothing to decode. */
-  @Nullable Decoded key(StoredFields fields) {
+  public @Nullable Decoded key(StoredFields fields) {
     return decode(
         formats.key(), fields.key(), fields.keyId(), key -> InternalRecords.key(topic, key));
   }
 
   /** Returns null if there is nothing to decode. */
-  @Nullable Decoded value(StoredFields fields) {
+  public @Nullable Decoded value(StoredFields fields) {
     return decode(
         formats.value(),
         fields.value(),
@@ -179,7 +199,7 @@ final class RecordDecoder {
           () -> schema.decode(framed.payload()));
     }
     Optional<Decoded> guessed =
-        size > RecordScanLimiter.MAX_DECODED_BYTES
+        !guesses || size > maxBytes
             ? Optional.empty()
             : timer
                 .run(() -> Schemaless.decode(framed.payload()))
@@ -194,11 +214,12 @@ final class RecordDecoder {
   }
 
   private @Nullable ParsedSchema lookUp(Object id) {
-    if (registry == null || lookupFailures.containsKey(id)) {
+    RegistryClient client = registry.get();
+    if (client == null || lookupFailures.containsKey(id)) {
       return null;
     }
     try {
-      return id instanceof UUID guid ? registry.schema(guid) : registry.schema((int) id);
+      return id instanceof UUID guid ? client.schema(guid) : client.schema((int) id);
     } catch (OperationException e) {
       if (lookupFailures.size() >= MAX_REMEMBERED_FAILURES) {
         lookupFailures.clear();
@@ -208,7 +229,7 @@ final class RecordDecoder {
       lookupFailures.put(
           id, unknown ? "The schema registry has no schema " + id + "." : e.getMessage());
       if (!unknown && warnings.size() < MAX_WARNINGS) {
-        warnings.add(NOT_DECODED + e.getMessage());
+        warnings.add(e.getMessage());
       }
       return null;
     }
@@ -216,7 +237,7 @@ final class RecordDecoder {
 
   private Decoded read(
       String format, @Nullable Integer schemaId, int size, Supplier<JsonNode> reader) {
-    if (size > RecordScanLimiter.MAX_DECODED_BYTES) {
+    if (size > maxBytes) {
       return Decoded.failed(schemaId, tooLarge());
     }
     try {
@@ -228,14 +249,14 @@ final class RecordDecoder {
   }
 
   /** Bounds the text, since a few bytes can decode to a long field name many times over. */
-  private static String write(JsonNode value) {
+  private String write(JsonNode value) {
     Writer out =
         new Writer() {
           private final StringBuilder text = new StringBuilder();
 
           @Override
           public void write(char[] chars, int offset, int length) throws IOException {
-            if (text.length() + length > RecordScanLimiter.MAX_DECODED_BYTES) {
+            if (text.length() + length > maxBytes) {
               throw new IOException("too long");
             }
             text.append(chars, offset, length);
@@ -260,9 +281,7 @@ final class RecordDecoder {
     return out.toString();
   }
 
-  private static String tooLarge() {
-    return "The console decodes at most "
-        + NumberAndTimeFormatter.bytes((long) RecordScanLimiter.MAX_DECODED_BYTES)
-        + ".";
+  private String tooLarge() {
+    return "Castellan decodes at most " + NumberAndTimeFormatter.bytes((long) maxBytes) + ".";
   }
 }

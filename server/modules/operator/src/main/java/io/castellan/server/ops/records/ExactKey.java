@@ -1,4 +1,4 @@
-package io.castellan.server.console.messages;
+package io.castellan.server.ops.records;
 
 import io.castellan.server.kafkaclient.KeyPartitioner;
 import io.castellan.server.ops.ApiJson;
@@ -14,7 +14,7 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /** A whole key to find, written as the console shows it. */
-final class ExactKey {
+public final class ExactKey {
   /** The odds against a sample agreeing with a partitioner by chance that count as proof. */
   private static final double MIN_ODDS = 100;
 
@@ -31,19 +31,17 @@ final class ExactKey {
 
   private final Set<String> decodedForms = new HashSet<>();
 
-  ExactKey(String text, KeyValueDisplayFormat format) {
+  public ExactKey(String text, KeyValueDisplayFormat format) {
     this.text = text;
     this.format = format;
     FieldEncoding encoding =
         format == KeyValueDisplayFormat.HEX ? FieldEncoding.HEX : FieldEncoding.TEXT;
     bytes = Unpooled.wrappedBuffer(encoding.encode("The exact key", text));
     byte[] spelled = format.isRaw() ? null : FieldEncoding.HEX.tryEncode(text);
-    var field =
-        spelled == null || format.fits(spelled.length)
-            ? null
-            : new ScanEntry.Field(Unpooled.wrappedBuffer(spelled), spelled.length);
     binary =
-        field == null || RecordFieldDisplayText.decodeText(field) != null ? null : field.prefix();
+        spelled == null || format.fits(spelled.length) || RecordText.decode(spelled, true) != null
+            ? null
+            : Unpooled.wrappedBuffer(spelled);
     decodedForms.add(format == KeyValueDisplayFormat.UUID ? text.toLowerCase(Locale.ROOT) : text);
     decodedForms.add(ApiJson.write(text));
     decodedForms.add(JsonIndenter.compact(text));
@@ -66,16 +64,10 @@ final class ExactKey {
    * of the topic's oldest and newest records lies where a common partitioner would put it. A custom
    * partitioner or added partitions show up as records that lie elsewhere.
    */
-  @Nullable Integer locate(List<ScanEntry> sample, int partitionCount) {
-    Set<Placement> placements = new HashSet<>();
+  public @Nullable Integer locate(List<Placement> sample, int partitionCount) {
+    Set<Placement> placements = new HashSet<>(sample);
     Set<@Nullable FieldEncoding> encodings = new HashSet<>();
-    for (ScanEntry record : sample) {
-      ScanEntry.Field key = record.key();
-      if (key != null && !key.isTruncated()) {
-        placements.add(new Placement(key.prefix(), record.partition()));
-        encodings.add(encodingOf(key));
-      }
-    }
+    placements.forEach(each -> encodings.add(encodingOf(each.key())));
     FieldEncoding encoding = encodings.size() == 1 ? encodings.iterator().next() : null;
     byte[] stored = encoding == null ? null : encoding.tryEncode(text);
     if (stored == null || Math.pow(partitionCount, placements.size()) < MIN_ODDS) {
@@ -91,19 +83,20 @@ final class ExactKey {
     return null;
   }
 
-  private record Placement(ByteBuf key, int partition) {}
+  /** A whole key, which wraps an array, and the partition that has it. */
+  public record Placement(ByteBuf key, int partition) {}
 
   /**
    * Returns null if the text does not determine the bytes, as with a schema's id or JSON's spaces.
    */
-  private @Nullable FieldEncoding encodingOf(ScanEntry.Field key) {
+  private @Nullable FieldEncoding encodingOf(ByteBuf key) {
     if (format.isScalar()) {
-      return FieldEncoding.ofScalar(format, key.size());
+      return FieldEncoding.ofScalar(format, key.readableBytes());
     }
     if (format.isRaw()) {
       return format == KeyValueDisplayFormat.HEX ? FieldEncoding.HEX : FieldEncoding.TEXT;
     }
-    return RecordFieldDisplayText.decodeText(key) == null || Substring.startsLikeJson(key.prefix())
+    return RecordText.decode(key.array(), true) == null || Substring.startsLikeJson(key)
         ? null
         : FieldEncoding.TEXT;
   }
