@@ -1,6 +1,7 @@
 package io.castellan.server.kafkaclient;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,14 @@ public record PartitionId(String topic, int partition) implements Comparable<Par
                 .computeIfAbsent(id.topic(), name -> new ArrayList<>())
                 .add(partition.apply(id.partition(), value)));
     return topics.entrySet().stream().map(e -> topic.apply(e.getKey(), e.getValue())).toList();
+  }
+
+  /** Builds the topics of a request that has only the indexes of its partitions. */
+  public static <T> List<T> byTopic(
+      Collection<PartitionId> ids, BiFunction<String, List<Integer>, T> topic) {
+    Map<PartitionId, PartitionId> sorted = new TreeMap<>();
+    ids.forEach(id -> sorted.put(id, id));
+    return byTopic(sorted, (index, id) -> index, topic);
   }
 
   @Override

@@ -29,6 +29,9 @@ public final class KafkaClientFactory {
   private static final BrokerClientConfig CLIENT_CONFIG =
       new BrokerClientConfig(CLIENT_ID, 3_000, 15_000, 32 << 20);
 
+  /** Short, because a page reports a cluster in trouble and does not wait for it. */
+  private static final long RETRY_MS = 500;
+
   private final Codecs codecs = Codecs.interpreted();
   private final NettyTransport transport;
   private final Supplier<List<HostPort>> bootstrapServers;
@@ -79,6 +82,7 @@ public final class KafkaClientFactory {
         new ClusterClient(
             bootstrapServers,
             (address, id) ->
-                new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG).async()));
+                new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG).async()),
+        RETRY_MS);
   }
 }

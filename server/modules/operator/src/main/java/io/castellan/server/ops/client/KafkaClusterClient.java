@@ -7,13 +7,16 @@ import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.ClusterAdmin;
 import io.castellan.server.ops.OperationException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
@@ -30,9 +33,31 @@ public final class KafkaClusterClient implements AutoCloseable {
   private static final int ALL_FEATURES_VERSION = 4;
 
   private final ClusterClient cluster;
+  private final ClusterAdmin admin;
 
-  KafkaClusterClient(ClusterClient cluster) {
+  /** Creates a command's client, which waits while a controller or a coordinator moves. */
+  public KafkaClusterClient(ClusterClient cluster) {
+    this(cluster, ClusterClient.ADMIN_TIMEOUT_MS);
+  }
+
+  /** Takes the time for which {@link ClusterAdmin} retries. */
+  public KafkaClusterClient(ClusterClient cluster, long retryMs) {
     this.cluster = cluster;
+    this.admin = new ClusterAdmin(cluster, retryMs);
+  }
+
+  /** Returns the result of calls to the admin client. */
+  public <T> T ask(Function<ClusterAdmin, T> calls) {
+    return translating(() -> calls.apply(admin));
+  }
+
+  /** Makes calls to the admin client that have no result. */
+  public void change(Consumer<ClusterAdmin> calls) {
+    try {
+      calls.accept(admin);
+    } catch (ClusterException e) {
+      throw KafkaErrorTranslator.translate(e);
+    }
   }
 
   /** Returns the client itself, for use within {@link KafkaErrorTranslator#translating}. */

@@ -2,6 +2,7 @@ package io.castellan.server.ops.client;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.ResponseTooLargeException;
 import java.util.function.Supplier;
@@ -23,6 +24,10 @@ public final class KafkaErrorTranslator {
       throw new OperationException(
           status(error), ClusterException.describe(errorCode, message, attempt));
     }
+  }
+
+  public static void check(AdminError error, String attempt) {
+    check(error.code().code(), error.message(), attempt);
   }
 
   /** Makes calls to the cluster, and throws their failure as a {@link OperationException}. */

@@ -1,0 +1,45 @@
+package io.castellan.server.kafkaclient.admin;
+
+import io.castellan.server.config.dynamic.ConfigSource;
+import java.util.Locale;
+
+/** A resource that has a config: a topic, a broker, or the defaults of all brokers. */
+public record ConfigTarget(Type type, String name) {
+  public static final ConfigTarget ALL_BROKERS = new ConfigTarget(Type.BROKER, "");
+
+  /** The kind of a resource. */
+  public enum Type {
+    TOPIC(2),
+    BROKER(4);
+
+    private final byte code;
+
+    Type(int code) {
+      this.code = (byte) code;
+    }
+
+    public byte code() {
+      return code;
+    }
+  }
+
+  public static ConfigTarget topic(String name) {
+    return new ConfigTarget(Type.TOPIC, name);
+  }
+
+  public static ConfigTarget broker(int id) {
+    return new ConfigTarget(Type.BROKER, Integer.toString(id));
+  }
+
+  /** Returns the source of the values that are set on this resource, and not inherited. */
+  public ConfigSource ownSource() {
+    return type == Type.TOPIC
+        ? ConfigSource.TOPIC
+        : name.isEmpty() ? ConfigSource.DYNAMIC_DEFAULT : ConfigSource.DYNAMIC_BROKER;
+  }
+
+  @Override
+  public String toString() {
+    return equals(ALL_BROKERS) ? "all brokers" : type.name().toLowerCase(Locale.ROOT) + " " + name;
+  }
+}
