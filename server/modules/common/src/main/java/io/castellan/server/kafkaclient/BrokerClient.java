@@ -312,7 +312,7 @@ public final class BrokerClient implements KafkaSender {
     if (!connected.isSuccess()) {
       failUnsent(
           Dialer.isRefusal(connected.cause()) ? Kind.CONNECTION_REFUSED : Kind.NO_RESPONSE,
-          withBrokerAddress("cannot be reached: " + connected.cause().getMessage()));
+          withBrokerAddress(BrokerException.UNREACHABLE + connected.cause().getMessage()));
       return;
     }
     if (closed) {

@@ -207,7 +207,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     if (oldest != null) {
       long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.createdNanos());
       if (waitedMs > config.requestTimeoutMs()) {
-        close("no response to " + oldest.api() + " for " + waitedMs + " ms");
+        close(BrokerException.TIMED_OUT + oldest.api() + " for " + waitedMs + " ms");
       }
     }
   }

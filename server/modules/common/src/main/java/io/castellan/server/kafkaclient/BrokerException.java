@@ -7,6 +7,9 @@ import java.io.IOException;
 public final class BrokerException extends IOException {
   private static final long serialVersionUID = 1L;
 
+  static final String UNREACHABLE = "cannot be reached: ";
+  static final String TIMED_OUT = "no response to ";
+
   /** Why there was no response. */
   public enum Kind {
     /** The request may still have been executed. */
@@ -33,6 +36,11 @@ public final class BrokerException extends IOException {
   @Override
   public String getMessage() {
     return String.valueOf(super.getMessage());
+  }
+
+  /** Returns whether the connection could not be opened or the request has timed out. */
+  boolean isSilence() {
+    return getMessage().contains(UNREACHABLE) || getMessage().contains(TIMED_OUT);
   }
 
   public Kind kind() {

@@ -52,6 +52,8 @@ public final class ClusterClient implements AutoCloseable {
   private final Supplier<List<HostPort>> bootstrapServers;
   private final Connector connector;
   private final Map<ConnectionKey, KafkaSender> connections = new ConcurrentHashMap<>();
+  private final @Nullable ConnectionDiagnosis diagnosis;
+  private final Set<HostPort> responders = ConcurrentHashMap.newKeySet();
   private volatile Map<Integer, HostPort> brokers = Map.of();
   private volatile @Nullable HostPort lastResponder;
   private volatile boolean closed;
@@ -62,11 +64,22 @@ public final class ClusterClient implements AutoCloseable {
    * @param bootstrapServers returns the addresses to try first, or none while a local broker starts
    */
   public ClusterClient(Supplier<List<HostPort>> bootstrapServers, Connector connector) {
+    this(bootstrapServers, connector, null);
+  }
+
+  private ClusterClient(
+      Supplier<List<HostPort>> bootstrapServers,
+      Connector connector,
+      @Nullable ConnectionDiagnosis diagnosis) {
     this.bootstrapServers = bootstrapServers;
+    this.diagnosis = diagnosis;
     this.connector = connector;
   }
 
-  /** Returns an unconnected client for a command-line tool. */
+  /**
+   * Returns an unconnected client for a command-line tool, whose errors name a wrong port, TLS
+   * setting or login.
+   */
   public static ClusterClient open(
       NettyTransport transport,
       List<HostPort> servers,
@@ -77,14 +90,15 @@ public final class ClusterClient implements AutoCloseable {
     NettyTransport secured = transport.withSecurity(ClientSecurityInitializer.of(security, codecs));
     return new ClusterClient(
         () -> servers,
-        (address, id) -> new BlockingKafkaClient(secured, codecs, address, config).async());
+        (address, id) -> new BlockingKafkaClient(secured, codecs, address, config).async(),
+        new ConnectionDiagnosis(transport, security));
   }
 
   /**
    * Returns a client with the same credentials and its own connections, which outlives this one.
    */
   public ClusterClient copy() {
-    return new ClusterClient(bootstrapServers, connector);
+    return new ClusterClient(bootstrapServers, connector, diagnosis);
   }
 
   /** Returns the live brokers and all topics that the user may describe. */
@@ -122,6 +136,7 @@ public final class ClusterClient implements AutoCloseable {
 
   private void closeUnusedConnections() {
     Set<HostPort> used = candidates();
+    responders.retainAll(used);
     for (ConnectionKey key : List.copyOf(connections.keySet())) {
       KafkaSender unused = used.contains(key.address()) ? null : connections.remove(key);
       if (unused != null) {
@@ -135,14 +150,20 @@ public final class ClusterClient implements AutoCloseable {
     ClusterException failure = null;
     for (HostPort address : candidates()) {
       try {
-        T result = await(sendTo(address, call, false));
+        CompletableFuture<T> pending = sendTo(address, call, false);
+        T result =
+            diagnosis == null || lastResponder != null
+                ? await(pending)
+                : diagnosis.await(pending, address);
         lastResponder = address;
         return result;
       } catch (ClusterException e) {
         if (!e.error().isRetriable() || Thread.currentThread().isInterrupted()) {
           throw e;
         }
-        failure = failure == null ? e : failure;
+        // A diagnosis, which has no cause, says more than a broker that is down.
+        failure =
+            failure == null || (failure.getCause() != null && e.getCause() == null) ? e : failure;
       }
     }
     throw failure != null
@@ -257,12 +278,29 @@ public final class ClusterClient implements AutoCloseable {
     }
     return connection
         .send(call)
+        .thenApply(
+            result -> {
+              responders.add(address);
+              return result;
+            })
         .exceptionallyCompose(
             e ->
                 CompletableFuture.failedFuture(
                     e.getCause() instanceof BrokerException cause
-                        ? ClusterException.of(cause, address)
+                        ? ClusterException.of(cause, address, advice(cause, address))
                         : e));
+  }
+
+  /** Points a tool's user to an advertised address that has never worked, although another has. */
+  private String advice(BrokerException failure, HostPort address) {
+    boolean suspect =
+        diagnosis != null
+            && !responders.contains(address)
+            && !bootstrapServers.get().contains(address)
+            && failure.api() == ApiKey.API_VERSIONS;
+    return suspect
+        ? " The cluster advertises this address. If that broker is running, check that its advertised.listeners can be used from here."
+        : "";
   }
 
   private int idOf(HostPort address) {

@@ -12,13 +12,23 @@ public final class ClusterException extends RuntimeException {
   private final ErrorCode error;
 
   public ClusterException(ErrorCode error, String message) {
-    super(message, null, false, false);
+    this(error, message, null);
+  }
+
+  private ClusterException(ErrorCode error, String message, @Nullable BrokerException cause) {
+    super(message, cause, false, false);
     this.error = error;
   }
 
   /** Returns a failure that may pass, such as that of a broker that is down. */
   public static ClusterException unavailable(String message) {
     return new ClusterException(ErrorCode.NETWORK_EXCEPTION, message);
+  }
+
+  /** Returns the failure of a request without a response, with advice that may be empty. */
+  static ClusterException of(BrokerException failure, HostPort address, String advice) {
+    ClusterException plain = of(failure, address);
+    return new ClusterException(plain.error, plain.getMessage() + advice, failure);
   }
 
   static ClusterException of(BrokerException failure, HostPort address) {

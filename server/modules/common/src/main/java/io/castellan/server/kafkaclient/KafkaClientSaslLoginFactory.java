@@ -46,9 +46,15 @@ public final class KafkaClientSaslLoginFactory {
     if (mechanism.equals(UnsecuredOAuthBearerMechanism.NAME)) {
       return oauthBearerLogin(security);
     }
+    JaasSection section = section(security.jaas());
+    if (mechanism.equals("GSSAPI")
+        && section.modules().stream()
+            .allMatch(module -> module.className().matches(".*\\.(Plain|Scram)LoginModule"))) {
+      throw new ConfigException(
+          "sasl.mechanism is GSSAPI, the default, but the login has a password. Set it to SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN");
+    }
     SaslClientLogin login =
-        KafkaSaslLoginFactory.create(
-            mechanism, section(security.jaas()), security.kerberosService());
+        KafkaSaslLoginFactory.create(mechanism, section, security.kerberosService());
     if (login == null) {
       throw new ConfigException("sasl.jaas.config must contain a username and a password");
     }

@@ -108,7 +108,9 @@ final class KafkaSaslClientHandler extends ChannelDuplexHandler {
     ResponseHeader.read(frame, ApiKey.SASL_HANDSHAKE.responseHeaderVersion(HANDSHAKE_VERSION));
     SaslHandshake.Response response =
         codecs.of(SaslHandshake.Response.class, HANDSHAKE_VERSION).read(frame);
-    if (response.errorCode() != ErrorCode.NONE.code()) {
+    if (response.errorCode() == ErrorCode.ILLEGAL_SASL_STATE.code()) {
+      throw new SaslException("the listener does not use SASL");
+    } else if (response.errorCode() != ErrorCode.NONE.code()) {
       throw new SaslException(
           "SASL mechanism "
               + login.mechanism()
