@@ -19,7 +19,9 @@ import com.rabbitmq.client.ShutdownSignalException;
 import io.castellan.compat.harness.BlackholeProxy;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.server.amqp.importer.ImportTool;
+import io.castellan.server.amqp.importer.ImportOptions;
+import io.castellan.server.cli.CommandRunner;
+import io.castellan.server.cli.Terminal;
 import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -545,7 +547,8 @@ class ImportTest {
 
   private static CliToolResult run(List<String> arguments, ByteArrayOutputStream bytes) {
     PrintStream out = new PrintStream(bytes, true, UTF_8);
-    int exitCode = ImportTool.run(arguments, Map.of(), out, out);
+    int exitCode =
+        CommandRunner.run(new ImportOptions(), arguments, Terminal.of(out, out), Map.of());
     return new CliToolResult(exitCode, bytes.toString(UTF_8), "", "");
   }
 }

@@ -1,20 +1,22 @@
 package io.castellan.server.commandtree;
 
-import io.castellan.server.cli.CommandAction;
-import io.castellan.server.cli.Invocation;
+import io.castellan.server.amqp.importer.ImportOptions;
+import io.castellan.server.balance.BalanceOptions;
+import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.copy.backup.BackupTool;
+import io.castellan.server.copy.backup.RestoreTool;
+import io.castellan.server.copy.mirror.MirrorTool;
+import io.castellan.server.kafka.tier.orphans.OrphanOptions;
+import io.castellan.server.kafka.tier.s3.S3Config;
+import io.castellan.server.kafka.tier.s3.S3Store;
+import io.castellan.server.migrate.MigrateOptions;
 import io.castellan.server.ops.OperationException;
-import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.ScopeType;
 
 /** Finds the command that the arguments name, runs it, and turns its failure into an exit code. */
 public final class CommandTree {
@@ -31,6 +33,16 @@ public final class CommandTree {
 
     // Set-up
 
+    // The operator's tools
+    commands.put("rebalance", BalanceOptions::new);
+    commands.put("drain", BalanceOptions.Drain::new);
+    commands.put("mirror", MirrorTool::new);
+    commands.put("backup", () -> BackupTool.command(config -> new S3Store(S3Config.parse(config))));
+    commands.put("restore", () -> new RestoreTool(config -> new S3Store(S3Config.parse(config))));
+    commands.put("migrate", MigrateOptions::new);
+    commands.put("remote-orphans", OrphanOptions::new);
+    commands.put("import-rabbitmq", ImportOptions::new);
+
     Supplier<Object> command = commands.get(name);
     if (command == null) {
       throw new ConfigException("unknown command " + name + ". See castellan --help");
@@ -41,36 +53,12 @@ public final class CommandTree {
   /** Runs a command line without its first word, {@code castellan}, and returns the exit code. */
   public static int run(List<String> arguments, Terminal terminal, Map<String, String> environment)
       throws InterruptedException {
-    try (var call = new Invocation(terminal, environment)) {
-      CommandSpec root =
-          CommandSpec.create()
-              .name("castellan")
-              .addOption(
-                  OptionSpec.builder("-h", "--help")
-                      .usageHelp(true)
-                      .hidden(true)
-                      .scopeType(ScopeType.INHERIT)
-                      .build());
-      CommandLine tree =
-          new CommandLine(root)
-              .addSubcommand(create(arguments.get(0)))
-              .setExpandAtFiles(false)
-              .setCaseInsensitiveEnumValuesAllowed(true);
-      List<CommandLine> path = tree.parseArgs(arguments.toArray(String[]::new)).asCommandLineList();
-      CommandLine chosen = path.get(path.size() - 1);
-      if (!chosen.isUsageHelpRequested() && chosen.getCommand() instanceof CommandAction action) {
-        return action.run(call);
-      }
-      chosen.usage(chosen.isUsageHelpRequested() ? terminal.out() : terminal.err());
-      return chosen.isUsageHelpRequested() ? 0 : 2;
-    } catch (ConfigException | CommandLine.ParameterException e) {
+    try {
+      return CommandRunner.run(
+          create(arguments.get(0)), arguments.subList(1, arguments.size()), terminal, environment);
+    } catch (ConfigException | OperationException e) {
       terminal.notice(String.valueOf(e.getMessage()));
-      return 2;
-    } catch (IOException | ClusterException | OperationException e) {
-      terminal.notice(String.valueOf(e.getMessage()));
-      return 1;
-    } finally {
-      terminal.out().flush();
+      return e instanceof ConfigException ? CommandRunner.EXIT_USAGE : CommandRunner.EXIT_FAILURE;
     }
   }
 }

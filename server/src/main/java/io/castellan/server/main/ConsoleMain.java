@@ -1,5 +1,7 @@
 package io.castellan.server.main;
 
+import io.castellan.server.cli.Invocation;
+import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.console.ConsoleOptions;
 import io.castellan.server.console.ConsoleServer;
@@ -28,9 +30,10 @@ public final class ConsoleMain {
       return;
     }
     LogSetup.apply(LogSetup.systemProperties(), System.getenv(), true);
-    try {
+    Terminal terminal = Terminal.of(System.out, System.err);
+    try (var call = new Invocation(terminal, System.getenv())) {
       ConsoleServer console =
-          ConsoleServer.start(ConsoleOptions.parse(args), LocalServerStatusProvider.NONE);
+          ConsoleServer.start(ConsoleOptions.parse(args, call), LocalServerStatusProvider.NONE);
       Runnable stop =
           () -> {
             console.close();

@@ -1,19 +1,12 @@
 package io.castellan.server.main;
 
-import io.castellan.server.balance.BalanceTool;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.OriginTrackedProperties;
 import io.castellan.server.config.env.ServerConfigFromEnvVars;
-import io.castellan.server.copy.backup.BackupTool;
-import io.castellan.server.copy.mirror.MirrorTool;
-import io.castellan.server.kafka.tier.orphans.OrphanTool;
-import io.castellan.server.kafka.tier.s3.S3Config;
-import io.castellan.server.kafka.tier.s3.S3Store;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.logging.LogMessageEscaper;
-import io.castellan.server.migrate.MigrateTool;
 import io.castellan.server.storagetool.StorageTool;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -44,19 +37,10 @@ public final class KafkaTools {
     int exitCode = EXIT_USAGE;
     if (tool.equals("lag")) {
       exitCode = ConsumerLagTool.run(toolArgs, out, err);
-    } else if (tool.equals("rebalance") || tool.equals("drain")) {
-      exitCode = BalanceTool.run(tool, toolArgs, out, err);
-    } else if (tool.equals("mirror")) {
-      exitCode = MirrorTool.run(toolArgs, out, err);
-    } else if (tool.equals("backup") || tool.equals("restore")) {
-      exitCode =
-          BackupTool.run(tool, toolArgs, config -> new S3Store(S3Config.parse(config)), out, err);
+
     } else if (tool.equals("storage")) {
       exitCode = StorageTool.run(toolArgs, out, err);
-    } else if (tool.equals("migrate")) {
-      exitCode = MigrateTool.run(toolArgs, System.getenv(), out, err);
-    } else if (tool.equals("remote-orphans")) {
-      exitCode = OrphanTool.run(toolArgs, System.getenv(), out, err);
+
     } else if (tool.equals("env-config")) {
       exitCode = printBrokerConfig(out, err);
     } else if (arguments.length > 0) {

@@ -1,7 +1,9 @@
 package io.castellan.server.main;
 
 import io.castellan.server.amqp.ctl.CliTool;
-import io.castellan.server.amqp.importer.ImportTool;
+import io.castellan.server.amqp.importer.ImportOptions;
+import io.castellan.server.cli.CommandRunner;
+import io.castellan.server.cli.Terminal;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -23,7 +25,8 @@ public final class RabbitTools {
     PrintStream err = stream(FileDescriptor.err);
     int exitCode =
         arguments[0].equals("import-rabbitmq")
-            ? ImportTool.run(toolArgs, System.getenv(), out, err)
+            ? CommandRunner.run(
+                new ImportOptions(), toolArgs, Terminal.of(out, err), System.getenv())
             : new CliTool(arguments[0], System.getenv(), System.in, out, err).run(toolArgs);
     out.flush();
     err.flush();

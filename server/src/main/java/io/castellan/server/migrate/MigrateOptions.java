@@ -1,6 +1,8 @@
 package io.castellan.server.migrate;
 
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
+import io.castellan.server.cli.CommandAction;
+import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.kraft.QuorumVoter;
 import java.nio.file.Path;
@@ -12,7 +14,7 @@ import picocli.CommandLine.Option;
 
 /** The command-line options of {@code castellan migrate}. */
 @Command(
-    name = "castellan migrate",
+    name = "migrate",
     customSynopsis = {
       "castellan migrate --to kraft --server-properties FILE… [--export FILE | --import FILE] [OPTION]…",
       "       castellan migrate --revert --server-properties FILE… [--dry-run]"
@@ -22,7 +24,7 @@ import picocli.CommandLine.Option;
       "Otherwise run it with --export once, copy that file, and run it with --import on every machine. After an interruption, run it again."
     },
     footer = "Exit codes: 0 success, 1 refused or failed, 2 invalid arguments or configuration.")
-final class MigrateOptions {
+public final class MigrateOptions implements CommandAction {
   @Option(names = "--to", paramLabel = "kraft", description = "Convert to KRaft")
   @Nullable String target;
 
@@ -80,13 +82,12 @@ final class MigrateOptions {
       description = "Check everything and print the steps, but change nothing")
   boolean dryRun;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      hidden = true)
-  boolean help;
-
   /** Rejects options that are missing or contradict each other. */
+  @Override
+  public int run(Invocation call) {
+    return MigrateTool.run(this, call.environment(), call.terminal().out(), call.terminal().err());
+  }
+
   void check() {
     require(revert == (target == null), "Give either --to kraft or --revert");
     require(revert || "kraft".equals(target), "--to must be kraft. To go back, use --revert");

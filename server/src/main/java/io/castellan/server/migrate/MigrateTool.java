@@ -1,7 +1,6 @@
 package io.castellan.server.migrate;
 
 import io.castellan.kafka.protocol.metadata.PartitionRecord;
-import io.castellan.server.cli.CommandLineParser;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.Settings;
@@ -25,7 +24,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The {@code castellan migrate} command. */
-public final class MigrateTool {
+final class MigrateTool {
   private static final int EXIT_FAILURE = 1;
   private static final int EXIT_USAGE = 2;
 
@@ -46,14 +45,11 @@ public final class MigrateTool {
    * @param environment the variables that {@code --from-env} reads
    * @return the exit code: 0 on success, 1 if refused or failed, 2 for invalid arguments or config
    */
-  public static int run(
-      List<String> args, Map<String, String> environment, PrintStream out, PrintStream err) {
-    MigrateOptions options = new MigrateOptions();
+  static int run(
+      MigrateOptions options, Map<String, String> environment, PrintStream out, PrintStream err) {
+
     try (Closer locks = new Closer()) {
-      if (CommandLineParser.parse(options, args).isUsageHelpRequested()) {
-        out.print(CommandLineParser.usage(options));
-        return 0;
-      }
+
       options.check();
       MigrateTool tool = new MigrateTool(options, out);
       tool.loadConfigs(environment);

@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.balance.BalanceTool;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.testing.Await;
@@ -71,7 +72,7 @@ final class BalanceSite implements AutoCloseable {
           threads.submit(
               () -> {
                 try {
-                  return BalanceTool.run(words.get(0), words.subList(1, words.size()), out, out);
+                  return CommandTree.run(words, Terminal.of(out, out), Map.of());
                 } finally {
                   site.log.step(line + "\n" + this);
                   ended.countDown();

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.copy.backup.BackupTool;
-import io.castellan.server.copy.mirror.MirrorTool;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
@@ -53,21 +53,9 @@ final class CopySite implements AutoCloseable {
     private final Thread thread;
 
     Command(String name, String options) {
-      List<String> args = List.of(options.strip().split(" +"));
+      List<String> args = List.of((name + " " + options).strip().split(" +"));
       PrintStream out = new PrintStream(output, true, UTF_8);
-      exitCode =
-          new FutureTask<>(
-              () ->
-                  name.equals("mirror")
-                      ? MirrorTool.run(args, out, out)
-                      : BackupTool.run(
-                          name,
-                          args,
-                          config -> {
-                            throw new AssertionError("no S3 here");
-                          },
-                          out,
-                          out));
+      exitCode = new FutureTask<>(() -> CommandTree.run(args, Terminal.of(out, out), Map.of()));
       thread = new Thread(exitCode, name);
       thread.start();
     }

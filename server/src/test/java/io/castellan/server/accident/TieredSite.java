@@ -3,7 +3,8 @@ package io.castellan.server.accident;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.tier.orphans.OrphanTool;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
@@ -199,6 +200,7 @@ final class TieredSite implements AutoCloseable {
     List<String> args =
         new ArrayList<>(
             List.of(
+                "remote-orphans",
                 "--server-properties",
                 file.toString(),
                 "--bootstrap-server",
@@ -206,7 +208,10 @@ final class TieredSite implements AutoCloseable {
     args.addAll(List.of(options));
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(text, true, UTF_8);
-    return "exit " + OrphanTool.run(args, Map.of(), out, out) + "\n" + text.toString(UTF_8);
+    return "exit "
+        + CommandTree.run(args, Terminal.of(out, out), Map.of())
+        + "\n"
+        + text.toString(UTF_8);
   }
 
   private Map<String, Object> client() {

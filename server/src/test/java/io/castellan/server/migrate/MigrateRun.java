@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.cli.CommandRunner;
+import io.castellan.server.cli.Terminal;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -23,7 +25,9 @@ record MigrateRun(int exitCode, String output) {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream stream = new PrintStream(output, true, UTF_8);
     return new MigrateRun(
-        MigrateTool.run(texts(arguments), environment, stream, stream), output.toString(UTF_8));
+        CommandRunner.run(
+            new MigrateOptions(), texts(arguments), Terminal.of(stream, stream), environment),
+        output.toString(UTF_8));
   }
 
   /**
@@ -44,7 +48,10 @@ record MigrateRun(int exitCode, String output) {
           }
         };
     try {
-      assertEquals(0, MigrateTool.run(texts(arguments), Map.of(), failing, failing));
+      assertEquals(
+          0,
+          CommandRunner.run(
+              new MigrateOptions(), texts(arguments), Terminal.of(failing, failing), Map.of()));
       return false;
     } catch (CancellationException e) {
       return true;

@@ -6,12 +6,6 @@ import picocli.CommandLine.Option;
 
 /** The options with which every command finds its cluster and its login. */
 public final class ClusterOptions {
-  @Option(
-      names = "--profile",
-      paramLabel = "PROFILE",
-      description =
-          "A saved cluster and login (default: CASTELLAN_PROFILE, or the current profile)")
-  @Nullable String profile;
 
   @Option(
       names = "--bootstrap-server",
@@ -26,6 +20,13 @@ public final class ClusterOptions {
       description =
           "Client properties, as for Apache Kafka's tools: bootstrap.servers, security.protocol, ssl.* and sasl.*")
   @Nullable String config;
+
+  @Option(
+      names = "--profile",
+      paramLabel = "PROFILE",
+      description =
+          "A saved cluster and login (default: CASTELLAN_PROFILE, or the current profile)")
+  @Nullable String profile;
 
   /** Returns the cluster that the user has chosen. Call it once: the file may be a pipe. */
   public ClusterTarget resolve(Invocation call) {

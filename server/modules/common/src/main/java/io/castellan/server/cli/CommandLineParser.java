@@ -4,54 +4,110 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
-import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.UnmatchedArgumentException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.ScopeType;
 
 /** Gives Castellan's commands the same syntax, errors and help layout. */
 public final class CommandLineParser {
   private static final int KAFKA_PORT = 9092;
 
+  /**
+   * The commands that scripts rely on to take the last of a repeated option, and any word as a
+   * value. The others refuse both, because an unset shell variable would turn the next option into
+   * a value.
+   */
+  private static final Set<String> LENIENT =
+      Set.of(
+          "lag",
+          "rebalance",
+          "drain",
+          "mirror",
+          "backup",
+          "restore",
+          "migrate",
+          "remote-orphans",
+          "import-rabbitmq",
+          "console");
+
+  /**
+   * The command or subcommand that the arguments have chosen, and whose fields they have filled.
+   */
+  public record Parsed(CommandLine command, boolean isUsageHelpRequested) {}
+
   private CommandLineParser() {}
 
   /**
-   * Fills an object that has picocli's annotations. A value is taken literally, even if it starts
-   * with {@code @} or {@code --}, because a group may have any name.
+   * Returns the parser of a command of {@code castellan}, given an object with picocli's
+   * annotations.
+   */
+  public static CommandLine of(Object options) {
+    CommandLine command = options instanceof CommandLine built ? built : new CommandLine(options);
+    if (command.getParent() != null) {
+      return command;
+    }
+    command.setCommandName(command.getCommandName().replace("castellan ", ""));
+    new CommandLine(CommandSpec.create().name("castellan")).addSubcommand(command);
+    addHelp(command);
+    boolean lenient = LENIENT.contains(command.getCommandName());
+    return command
+        .setExpandAtFiles(false)
+        .setCaseInsensitiveEnumValuesAllowed(true)
+        .setAllowSubcommandsAsOptionParameters(true)
+        .setAllowOptionsAsOptionParameters(lenient)
+        .setOverwrittenOptionsAllowed(lenient)
+        .setPosixClusteredShortOptionsAllowed(!lenient)
+        .setEndOfOptionsDelimiter(lenient ? "\0" : "--"); // No argument can hold a zero.
+  }
+
+  /**
+   * Fills an object that has picocli's annotations, or one of its subcommands.
    *
    * @throws ConfigException naming the invalid argument
    */
-  public static CommandLine parse(Object options, List<String> arguments) {
-    CommandLine command =
-        new CommandLine(options)
-            .setExpandAtFiles(false)
-            .setAllowOptionsAsOptionParameters(true)
-            .setEndOfOptionsDelimiter("\0") // none, since no argument can hold this character
-            .setPosixClusteredShortOptionsAllowed(false)
-            .setOverwrittenOptionsAllowed(true);
+  public static Parsed parse(Object options, List<String> arguments) {
+    CommandLine command = of(options);
+    // Only for lag can it be a value, because a group may have any name.
+    boolean help =
+        LENIENT.contains(command.getCommandName())
+            && !command.getCommandName().equals("lag")
+            && (arguments.contains("--help") || arguments.contains("-h"));
     try {
-      command.parseArgs(arguments.toArray(String[]::new));
-    } catch (ParameterException e) {
-      if (e.getCause() instanceof ConfigException invalidValue) {
-        throw invalidValue;
-      } else if (!command.isUsageHelpRequested()) {
-        throw new ConfigException(
-            "%s. Run %s --help for the options".formatted(describe(e), command.getCommandName()));
+      ParseResult result = command.parseArgs(arguments.toArray(String[]::new));
+      for (; result.hasSubcommand(); result = result.subcommand()) {
+        help |= result.isUsageHelpRequested();
+        CommandLine child = result.subcommand().commandSpec().commandLine();
+        if (!help
+            && result.matchedArgs().stream().anyMatch(arg -> arg.scopeType() == ScopeType.LOCAL)) {
+          throw UsageErrors.of(child, "Put the options after " + child.getCommandName());
+        }
       }
+      return new Parsed(result.commandSpec().commandLine(), help || result.isUsageHelpRequested());
+    } catch (ParameterException e) {
+      if (help || e.getCommandLine().isUsageHelpRequested()) {
+        return new Parsed(e.getCommandLine(), true);
+      }
+      throw e.getCause() instanceof ConfigException invalidValue
+          ? invalidValue
+          : UsageErrors.of(e.getCommandLine(), UsageErrors.describe(e));
     }
-    return command;
   }
 
   /** Returns the text of {@code --help}. */
   public static String usage(Object options) {
-    CommandLine command = new CommandLine(options).setSeparator(" ");
+    CommandLine command = of(options).setSeparator(" ");
     command
         .getCommandSpec()
         .usageMessage()
         .synopsisHeading("usage: ")
         .descriptionHeading("%n")
+        .parameterListHeading("%n")
+        .commandListHeading("%n")
         .optionListHeading("%n")
         .footerHeading("%n")
         .sortOptions(false)
@@ -88,14 +144,11 @@ public final class CommandLineParser {
     return List.copyOf(brokers);
   }
 
-  private static String describe(ParameterException e) {
-    if (e instanceof UnmatchedArgumentException unknown) {
-      // The value of a misspelled --override=… may be a secret.
-      return "Unknown option " + unknown.getUnmatched().get(0).split("=", 2)[0];
-    } else if (e instanceof MissingParameterException missing
-        && missing.getMissing().get(0) instanceof OptionSpec option) {
-      return option.longestName() + " requires a value";
+  private static void addHelp(CommandLine command) {
+    CommandSpec spec = command.getCommandSpec();
+    if (spec.findOption("--help") == null) {
+      spec.addOption(OptionSpec.builder("-h", "--help").usageHelp(true).hidden(true).build());
     }
-    return String.valueOf(e.getMessage());
+    command.getSubcommands().values().forEach(CommandLineParser::addHelp);
   }
 }

@@ -46,20 +46,22 @@ public final class Invocation implements AutoCloseable {
     return transport;
   }
 
-  /**
-   * Returns a client that is closed when the command ends. Names the cluster on standard error,
-   * unless its address is on the command line.
-   */
+  /** Returns a client that is closed when the command ends, and announces its cluster. */
   public ClusterClient connect(ClusterTarget target) throws IOException {
     return connect(target, CLIENT);
   }
 
   public ClusterClient connect(ClusterTarget target, BrokerClientConfig config) throws IOException {
+    announce(target);
+    return resources.add(
+        ClusterClient.open(transport(), target.servers(), target.security(), config));
+  }
+
+  /** Names a cluster on standard error, once, unless its address is on the command line. */
+  public void announce(ClusterTarget target) {
     if (target.source() != ClusterTarget.Source.ADDRESS && named.add(target)) {
       terminal.notice("using " + target);
     }
-    return resources.add(
-        ClusterClient.open(transport(), target.servers(), target.security(), config));
   }
 
   @Override

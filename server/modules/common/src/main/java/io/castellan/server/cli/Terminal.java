@@ -13,6 +13,11 @@ import java.io.PrintStream;
  */
 public record Terminal(
     InputStream in, PrintStream out, PrintStream err, boolean interactive, boolean displayed) {
+  /** Returns the streams of a command that has no input. */
+  public static Terminal of(PrintStream out, PrintStream err) {
+    return new Terminal(InputStream.nullInputStream(), out, err, false, false);
+  }
+
   /** Prints one line of the result. */
   public void print(String line) {
     out.println(LogMessageEscaper.escape(line));

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -29,6 +30,10 @@ public final class ConsoleClusters {
   /** The keys whose values on the command line are the defaults of every cluster. */
   private static final Pattern SHARED_KEYS =
       Pattern.compile("castellan\\.console\\.(read\\.only|history\\..*|alert\\..*)");
+
+  /** The keys with which a profile tells the commands of a console. */
+  private static final Set<String> PROFILE_KEYS =
+      Set.of("castellan.console.url", "castellan.console.user.info");
 
   private ConsoleClusters() {}
 
@@ -104,7 +109,7 @@ public final class ConsoleClusters {
         (key, value) -> {
           if (LISTENER_KEYS.matcher(key).matches() || key.equals(ConsoleConfig.CLUSTER_NAME)) {
             throw new ConfigException(key + " can be set only on the command line");
-          } else if (key.startsWith("castellan.")) {
+          } else if (key.startsWith("castellan.") && !PROFILE_KEYS.contains(key)) {
             entries.put(key, value);
           }
         });

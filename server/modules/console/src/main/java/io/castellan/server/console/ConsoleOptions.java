@@ -1,16 +1,26 @@
 package io.castellan.server.console;
 
+import io.castellan.server.cli.ClusterOptions;
+import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandLineParser;
+import io.castellan.server.cli.Invocation;
+import io.castellan.server.cli.Profiles;
+import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleClusters;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -21,27 +31,40 @@ import picocli.CommandLine.Option;
  * order given: {@code --override} can set the same keys as the others.
  */
 @Command(
-    name = "castellan console",
+    name = "console",
     customSynopsis =
         "castellan console [--bootstrap-server HOST:PORT,…] [--zookeeper HOST:PORT,…[/CHROOT]] [--rabbitmq URL] [--cluster NAME=FILE]… [OPTION]…",
     description =
         "Runs the web console alone, for a Castellan, Apache or RabbitMQ cluster, until SIGTERM or Ctrl-C.",
     footer = {
-      "At least one of --bootstrap-server, --zookeeper, --rabbitmq and --cluster is required.%n",
+      "Without --bootstrap-server, --zookeeper, --rabbitmq and --cluster, it shows the cluster of the profile or file.%n",
       "Exit codes: 1 failure, 2 invalid arguments, 143 after SIGTERM."
     })
 public final class ConsoleOptions {
+  private static final String COMMAND_CONFIG = ConsoleConfig.PREFIX + "command.config";
+
   private final Map<String, String> entries =
       new TreeMap<>(Map.of(ConsoleConfig.LISTENER, "127.0.0.1:8048"));
   private final List<HostPort> brokers = new ArrayList<>();
   private final Map<String, Path> clusters = new LinkedHashMap<>();
   private @Nullable WebConsoleZkConnectionConfig zooKeeper;
 
-  private ConsoleOptions() {}
+  @Option(
+      names = "--profile",
+      order = 5,
+      paramLabel = "PROFILE",
+      description = "A profile, in place of --bootstrap-server and --command-config")
+  @Nullable String profile;
 
   /** Returns the text of {@code --help}. */
   public static String usage() {
     return CommandLineParser.usage(new ConsoleOptions());
+  }
+
+  /** Parses the arguments as for a user without profiles. */
+  public static ConsoleConfig parse(List<String> arguments) {
+    var silent = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    return parse(arguments, new Invocation(Terminal.of(silent, silent), Map.of()));
   }
 
   /**
@@ -49,20 +72,55 @@ public final class ConsoleOptions {
    *
    * @throws ConfigException naming the invalid argument
    */
-  public static ConsoleConfig parse(List<String> arguments) {
+  public static ConsoleConfig parse(List<String> arguments, Invocation call) {
     var options = new ConsoleOptions();
     CommandLineParser.parse(options, arguments);
+    if (options.profile != null || !options.hasCluster()) {
+      options.findBrokers(call);
+    }
     if (!options.clusters.isEmpty()) {
       return ConsoleClusters.read(
           options.entries, options.brokers, options.zooKeeper, options.clusters);
     }
-    if (options.brokers.isEmpty()
-        && options.zooKeeper == null
-        && options.entries.getOrDefault(ConsoleConfig.AMQP_URL, "").isBlank()) {
+    if (!options.hasCluster()) {
       throw new ConfigException(
-          "no cluster given. Pass --bootstrap-server, --zookeeper, --rabbitmq or --cluster");
+          "no cluster given. Pass --bootstrap-server, --profile, --zookeeper, --rabbitmq or --cluster");
     }
     return ConsoleConfig.standalone(options.entries, options.brokers, options.zooKeeper);
+  }
+
+  private boolean hasCluster() {
+    return !brokers.isEmpty()
+        || zooKeeper != null
+        || !clusters.isEmpty()
+        || !entries.getOrDefault(ConsoleConfig.AMQP_URL, "").isBlank();
+  }
+
+  private void findBrokers(Invocation call) {
+    String file = entries.get(COMMAND_CONFIG);
+    String servers =
+        brokers.isEmpty()
+            ? null
+            : String.join(",", brokers.stream().map(HostPort::toString).toList());
+    ClusterTarget target = ClusterOptions.choice(servers, file, profile).resolve(call);
+    if (target.source() == ClusterTarget.Source.DEFAULT
+        || (target.source() == ClusterTarget.Source.AMBIENT
+            && entries.containsKey(ConsoleConfig.AMQP_URL))) {
+      return;
+    }
+    if (file == null) {
+      Profiles profiles = new Profiles(call.environment());
+      entries.put(
+          COMMAND_CONFIG,
+          profiles
+              .file(profile != null ? profile : Objects.requireNonNull(profiles.ambient()))
+              .toString());
+    } else if (!Files.isRegularFile(Path.of(file))) { // The console's config reads it again.
+      throw new ConfigException("--command-config is a pipe, so add --bootstrap-server");
+    }
+    call.announce(target);
+    brokers.clear();
+    brokers.addAll(target.servers());
   }
 
   @Option(
@@ -118,7 +176,7 @@ public final class ConsoleOptions {
       description =
           "Client properties, as for Apache Kafka's tools: security.protocol, ssl.* and sasl.*")
   void setCommandConfig(String file) {
-    entries.put(ConsoleConfig.PREFIX + "command.config", file);
+    entries.put(COMMAND_CONFIG, file);
   }
 
   @Option(names = "--read-only", order = 6, arity = "0", description = "Refuse every change")

@@ -1,12 +1,15 @@
 package io.castellan.server.balance;
 
 import io.castellan.server.balance.core.PlanLimits;
+import io.castellan.server.cli.ClusterOptions;
+import io.castellan.server.cli.CommandAction;
+import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
-import java.nio.file.Path;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -14,17 +17,17 @@ import picocli.CommandLine.Parameters;
 
 /** The options that {@code castellan rebalance} and {@code castellan drain} share. */
 @Command(
-    name = "castellan rebalance",
+    name = "rebalance",
     description =
         "Shows a plan that evens out the brokers' disk use, traffic, replicas and leaders. Nothing moves without --execute.",
     footer = "Exit codes: 0 success, 1 refused or failed, 2 invalid arguments.")
-final class BalanceOptions {
+public final class BalanceOptions implements CommandAction {
   /** The options of {@code castellan drain}. */
   @Command(
-      name = "castellan drain",
+      name = "drain",
       description =
           "Shows a plan that moves every replica off some brokers. Nothing moves without --execute.")
-  static final class Drain {
+  public static final class Drain implements CommandAction {
     @Parameters(
         paramLabel = "BROKER",
         arity = "1..*",
@@ -52,21 +55,17 @@ final class BalanceOptions {
         arity = "0",
         description = "With --check, also pass an id of which the cluster shows no trace")
     boolean ifExists;
+
+    @Override
+    public int run(Invocation call) throws IOException, InterruptedException {
+      if (brokers.isEmpty() || Collections.min(brokers) < 0) {
+        throw new ConfigException("BROKER must be a broker's id");
+      }
+      return BalanceTool.run(shared, this, call);
+    }
   }
 
-  @Option(
-      names = "--bootstrap-server",
-      paramLabel = "HOST:PORT,…",
-      description =
-          "One or more brokers, Castellan or Apache Kafka 2.4 or later (default: localhost:9092)")
-  String servers = "localhost:9092";
-
-  @Option(
-      names = "--command-config",
-      paramLabel = "FILE",
-      description =
-          "Client properties, as for Apache Kafka's tools: security.protocol, ssl.* and sasl.*")
-  @Nullable Path commandConfig;
+  @Mixin ClusterOptions cluster = new ClusterOptions();
 
   @Option(
       names = "--execute",
@@ -102,11 +101,10 @@ final class BalanceOptions {
   @Option(names = "--moves", arity = "0", description = "Also list each partition's move")
   boolean listsMoves;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      hidden = true)
-  boolean help;
+  @Override
+  public int run(Invocation call) throws IOException, InterruptedException {
+    return BalanceTool.run(this, null, call);
+  }
 
   void validate(boolean check) {
     if (Stream.of(execute, cancel, check).filter(set -> set).count() > 1) {

@@ -5,27 +5,19 @@ import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
-import io.castellan.server.cli.CommandLineParser;
-import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.HostPort;
-import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.cli.CommandRunner;
+import io.castellan.server.cli.Invocation;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.logging.LogMessageEscaper;
-import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.util.Collections;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The commands {@code castellan rebalance} and {@code castellan drain}. */
-public final class BalanceTool {
-  private static final int EXIT_FAILURE = 1;
-  private static final int EXIT_USAGE = 2;
+final class BalanceTool {
+
   private static final BrokerClientConfig CLIENT_CONFIG =
       new BrokerClientConfig("castellan-balance", 5_000, 20_000, 256 << 20);
 
@@ -42,49 +34,30 @@ public final class BalanceTool {
     this.printer = new PlanPrinter(out);
   }
 
-  /** Runs the command {@code rebalance} or {@code drain}, and returns its exit code. */
-  public static int run(String command, List<String> args, PrintStream out, PrintStream err)
-      throws InterruptedException {
-    BalanceOptions.Drain drain = new BalanceOptions.Drain();
-    BalanceOptions options = drain.shared;
-    boolean drains = command.equals("drain");
-    Consumer<String> errors =
-        message -> err.println("castellan: " + LogMessageEscaper.escape(message));
+  /**
+   * Runs {@code drain} if its options are given, or else {@code rebalance}. Returns the exit code.
+   */
+  static int run(BalanceOptions options, BalanceOptions.@Nullable Drain drain, Invocation call)
+      throws IOException, InterruptedException {
+    options.validate(drain != null && drain.check);
+    ClusterClient client = call.connect(options.cluster.resolve(call), CLIENT_CONFIG);
+    BalanceGoal goal = drain == null ? BalanceGoal.REBALANCE : BalanceGoal.drain(drain.brokers);
+    BalanceTool tool = new BalanceTool(client, options, goal, call.terminal().out());
     try {
-      if (CommandLineParser.parse(drains ? drain : options, args).isUsageHelpRequested()) {
-        out.print(CommandLineParser.usage(drains ? drain : options));
-        return 0;
+      QuorumProbe.avoidStaleBrokers(client);
+      if (drain != null && drain.check) {
+        return tool.checkDrained(drain.ifExists) ? 0 : CommandRunner.EXIT_FAILURE;
+      } else if (options.cancel) {
+        tool.cancel();
+      } else {
+        tool.plan(
+            new PlanLimits(
+                options.maxDiskPercent / 100.0, drain == null || !drain.allowFewerRacks));
       }
-      options.validate(drain.check);
-      if (drains && (drain.brokers.isEmpty() || Collections.min(drain.brokers) < 0)) {
-        throw new ConfigException("BROKER must be a broker's id");
-      }
-      List<HostPort> servers = CommandLineParser.brokers(options.servers);
-      KafkaClientSecurityConfig security =
-          options.commandConfig == null
-              ? KafkaClientSecurityConfig.NONE
-              : KafkaClientSecurityConfig.read(options.commandConfig, errors);
-      try (NettyTransport transport = NettyTransport.open("broker", 1);
-          ClusterClient client = ClusterClient.open(transport, servers, security, CLIENT_CONFIG)) {
-        BalanceTool tool =
-            new BalanceTool(
-                client,
-                options,
-                drains ? BalanceGoal.drain(drain.brokers) : BalanceGoal.REBALANCE,
-                out);
-        QuorumProbe.avoidStaleBrokers(client);
-        if (drain.check) {
-          return tool.checkDrained(drain.ifExists) ? 0 : EXIT_FAILURE;
-        } else if (options.cancel) {
-          tool.cancel();
-        } else {
-          tool.plan(new PlanLimits(options.maxDiskPercent / 100.0, !drain.allowFewerRacks));
-        }
-        return 0;
-      }
-    } catch (ConfigException | IOException | ClusterException | PlanException e) {
-      errors.accept(String.valueOf(e.getMessage()));
-      return e instanceof ConfigException ? EXIT_USAGE : EXIT_FAILURE;
+      return 0;
+    } catch (PlanException e) {
+      call.terminal().notice(String.valueOf(e.getMessage()));
+      return CommandRunner.EXIT_FAILURE;
     }
   }
 

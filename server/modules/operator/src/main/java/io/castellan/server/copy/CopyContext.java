@@ -1,30 +1,24 @@
 package io.castellan.server.copy;
 
-import io.castellan.server.cli.CommandLineParser;
-import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.cli.ClusterTarget;
+import io.castellan.server.cli.CommandAction;
+import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lifecycle.Closer;
-import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** What one run of a command works with: its output, and the connections that it must close. */
-public record CopyContext(CopyReport report, NettyTransport transport, Closer resources) {
+public record CopyContext(CopyReport report, NettyTransport transport, Invocation call) {
   public static final String EXIT_CODES =
       "Exit codes: 0 success, 1 refused, failed or incomplete, 2 invalid arguments.";
-  public static final String CLIENT_CONFIG =
-      "Client properties, as for Apache Kafka's tools: security.protocol, ssl.* and sasl.*";
 
   private static final BrokerClientConfig CLIENT =
       new BrokerClientConfig("castellan-copy", 5_000, 30_000, 128 << 20);
@@ -32,41 +26,30 @@ public record CopyContext(CopyReport report, NettyTransport transport, Closer re
   private static final RetryBackoff BACKOFF = new RetryBackoff(100, 1_000);
 
   /** A command, with picocli's annotations. */
-  public interface Action {
+  public interface Action extends CommandAction {
     /** Returns whether it has done all that was asked. */
     boolean run(CopyContext context) throws IOException, InterruptedException;
-  }
 
-  /** Parses the arguments into a command, runs it, and returns its exit code. */
-  public static int run(Action command, List<String> args, PrintStream out, PrintStream err)
-      throws InterruptedException {
-    if (args.contains("--help") || args.contains("-h")) {
-      out.print(CommandLineParser.usage(command));
-      return 0;
-    }
-    try (Closer resources = new Closer()) {
-      CommandLineParser.parse(command, args);
-      NettyTransport transport =
-          resources.add(
-              NettyTransport.open(
-                  "copy", Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors())));
-      return command.run(new CopyContext(new CopyReport(out), transport, resources)) ? 0 : 1;
-    } catch (ConfigException | IOException | ClusterException e) {
-      err.println("castellan: " + LogMessageEscaper.escape(String.valueOf(e.getMessage())));
-      return e instanceof ConfigException ? 2 : 1;
+    @Override
+    default int run(Invocation call) throws IOException, InterruptedException {
+      int loops = Math.min(MAX_EVENT_LOOPS, Runtime.getRuntime().availableProcessors());
+      NettyTransport transport = call.resources().add(NettyTransport.open("copy", loops));
+      return run(new CopyContext(new CopyReport(call.terminal().out()), transport, call)) ? 0 : 1;
     }
   }
 
-  /** Returns an unconnected client for the servers that an option names. */
-  public ClusterClient connect(String option, String servers, @Nullable Path config)
-      throws IOException {
-    KafkaClientSecurityConfig security =
-        config == null
-            ? KafkaClientSecurityConfig.NONE
-            : KafkaClientSecurityConfig.read(config, report::notice);
-    return resources.add(
-        ClusterClient.open(
-            transport, CommandLineParser.brokers(option, servers), security, CLIENT));
+  public Closer resources() {
+    return call.resources();
+  }
+
+  /**
+   * Names a cluster with its role, such as {@code Source}, and returns an unconnected client for
+   * it.
+   */
+  public ClusterClient connect(String role, ClusterTarget cluster) throws IOException {
+    report.line(role + ": " + cluster);
+    return resources()
+        .add(ClusterClient.open(transport, cluster.servers(), cluster.security(), CLIENT));
   }
 
   /**

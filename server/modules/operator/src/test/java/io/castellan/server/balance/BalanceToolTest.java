@@ -3,10 +3,13 @@ package io.castellan.server.balance;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.cli.CommandRunner;
+import io.castellan.server.cli.Terminal;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -33,7 +36,11 @@ class BalanceToolTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
 
-    assertEquals(exitCode, BalanceTool.run(words.get(0), words.subList(1, words.size()), out, out));
+    Object command = line.startsWith("drain") ? new BalanceOptions.Drain() : new BalanceOptions();
+    assertEquals(
+        exitCode,
+        CommandRunner.run(
+            command, words.subList(1, words.size()), Terminal.of(out, out), Map.of()));
 
     String output = bytes.toString(StandardCharsets.UTF_8);
     assertTrue(output.contains(text), output);

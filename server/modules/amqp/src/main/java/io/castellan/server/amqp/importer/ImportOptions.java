@@ -1,5 +1,7 @@
 package io.castellan.server.amqp.importer;
 
+import io.castellan.server.cli.CommandAction;
+import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.HttpUrl;
@@ -7,6 +9,7 @@ import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
+import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;
@@ -19,14 +22,14 @@ import picocli.CommandLine.Parameters;
 
 /** The command-line options of {@code castellan import-rabbitmq}. */
 @picocli.CommandLine.Command(
-    name = "castellan import-rabbitmq",
+    name = "import-rabbitmq",
     description =
         "Copies the definitions of a running RabbitMQ to Castellan, moves the messages of its queues, and copies those of its streams. It can be run again at any time.",
     footer = {
       "Both users must be administrators, and are guest by default. CASTELLAN_FROM_PASSWORD and CASTELLAN_TO_PASSWORD can give their passwords.",
       "Exit codes: 0 success, 1 failure, 2 invalid arguments, 3 something was left behind."
     })
-final class ImportOptions {
+public final class ImportOptions implements CommandAction {
   @Option(
       names = "--from",
       required = true,
@@ -116,11 +119,10 @@ final class ImportOptions {
   @Parameters(hidden = true)
   List<String> stray = new ArrayList<>();
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      hidden = true)
-  boolean help;
+  @Override
+  public int run(Invocation call) throws IOException {
+    return ImportTool.run(this, call);
+  }
 
   void check() {
     if (!stray.isEmpty()) {

@@ -1,36 +1,24 @@
 package io.castellan.server.amqp.importer;
 
-import io.castellan.server.cli.CommandLineParser;
-import io.castellan.server.config.ConfigException;
+import io.castellan.server.cli.Invocation;
 import io.castellan.server.http.HttpTarget;
-import io.castellan.server.logging.LogMessageEscaper;
-import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.List;
-import java.util.Map;
 
 /** The {@code castellan import-rabbitmq} command. */
-public final class ImportTool {
-  private static final int EXIT_FAILURE = 1;
-  private static final int EXIT_USAGE = 2;
+final class ImportTool {
+
   private static final int EXIT_INCOMPLETE = 3;
 
   private ImportTool() {}
 
   /** Runs the command, and returns its exit code. */
-  public static int run(
-      List<String> args, Map<String, String> env, PrintStream out, PrintStream err) {
-    ImportOptions options = new ImportOptions();
-    ImportSummary summary = new ImportSummary(out);
-    try (NettyTransport transport = NettyTransport.open("import", 1)) {
-      if (CommandLineParser.parse(options, args).isUsageHelpRequested()) {
-        out.print(CommandLineParser.usage(options));
-        return 0;
-      }
+  static int run(ImportOptions options, Invocation call) throws IOException {
+    ImportSummary summary = new ImportSummary(call.terminal().out());
+    try {
       options.check();
-      ImportEndpoint source = options.source(env, transport);
-      ImportEndpoint target = options.target(env, transport);
+      ImportEndpoint source = options.source(call.environment(), call.transport());
+      ImportEndpoint target = options.target(call.environment(), call.transport());
       checkServers(options, source, target);
       MessageMove messages =
           options.skipMessages ? null : new MessageMove(options, source, target, summary);
@@ -40,12 +28,9 @@ public final class ImportTool {
       if (messages != null) {
         messages.run();
       }
-      summary.printLeft();
       return summary.isComplete() ? 0 : EXIT_INCOMPLETE;
-    } catch (ConfigException | IOException e) {
+    } finally {
       summary.printLeft();
-      err.println("castellan: " + LogMessageEscaper.escape(String.valueOf(e.getMessage())));
-      return e instanceof ConfigException ? EXIT_USAGE : EXIT_FAILURE;
     }
   }
 

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.cli.CommandLineParser;
+import io.castellan.server.cli.CommandRunner;
+import io.castellan.server.cli.Terminal;
 import io.castellan.server.net.NettyTransport;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -46,7 +48,12 @@ class ImportOptionsTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream stream = new PrintStream(bytes, true, UTF_8);
 
-    int exitCode = ImportTool.run(List.of(line.split(" ", -1)), Map.of(), stream, stream);
+    int exitCode =
+        CommandRunner.run(
+            new ImportOptions(),
+            List.of(line.split(" ", -1)),
+            Terminal.of(stream, stream),
+            Map.of());
 
     String output = bytes.toString(UTF_8);
     assertEquals(2, exitCode, output);

@@ -20,7 +20,6 @@ import picocli.CommandLine.Option;
 
 /** The commands {@code castellan backup list} and {@code verify}. */
 @Command(
-    name = "castellan backup list|verify",
     description =
         "Lists the backups, the newest first. verify also reads all their objects, and checks every checksum.",
     footer = CopyContext.EXIT_CODES)

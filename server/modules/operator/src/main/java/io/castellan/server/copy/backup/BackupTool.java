@@ -4,6 +4,7 @@ import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.AclCopier;
 import io.castellan.server.copy.ClusterSource;
 import io.castellan.server.copy.ClusterTopics;
@@ -23,7 +24,6 @@ import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.StoreConfig;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,17 +33,16 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The command {@code castellan backup}. */
 @Command(
-    name = "castellan backup",
-    description = {
-      "Backs up a running cluster's topics, schemas, groups' offsets and ACLs. It copies only the records that the location lacks.",
-      "See also castellan backup list --help, castellan backup verify --help and castellan restore --help."
-    },
+    name = "backup",
+    description =
+        "Backs up a running cluster's topics, schemas, groups' offsets and ACLs. It copies only the records that the location lacks.",
     footer = CopyContext.EXIT_CODES)
 public final class BackupTool implements CopyContext.Action {
   private static final String REMEDY =
@@ -51,10 +50,9 @@ public final class BackupTool implements CopyContext.Action {
 
   @Option(
       names = "--to",
-      required = true,
       paramLabel = StoreOptions.LOCATION,
-      description = "An existing directory or bucket")
-  String to = "";
+      description = "An existing directory or bucket (required)")
+  @Nullable String to;
 
   @Mixin StoreOptions store;
   @Mixin ServerOptions servers = new ServerOptions();
@@ -81,36 +79,25 @@ public final class BackupTool implements CopyContext.Action {
     this.store = store;
   }
 
-  /** Runs {@code backup}, one of its subcommands, or {@code restore}, and returns the exit code. */
-  public static int run(
-      String command,
-      List<String> args,
-      Function<StoreConfig, ObjectStore> s3,
-      PrintStream out,
-      PrintStream err)
-      throws InterruptedException {
-    StoreOptions store = new StoreOptions(s3);
-    if (command.equals("restore")) {
-      return CopyContext.run(new RestoreTool(store), args, out, err);
-    }
-    String first = args.isEmpty() ? "" : args.get(0);
-    return first.equals("list") || first.equals("verify")
-        ? CopyContext.run(
-            new BackupInspector(store, first.equals("verify")),
-            args.subList(1, args.size()),
-            out,
-            err)
-        : CopyContext.run(new BackupTool(store), args, out, err);
+  /** Returns the command with its subcommands, given what opens a store on S3. */
+  public static CommandLine command(Function<StoreConfig, ObjectStore> s3) {
+    return new CommandLine(new BackupTool(new StoreOptions(s3)))
+        .addSubcommand("list", new BackupInspector(new StoreOptions(s3), false))
+        .addSubcommand("verify", new BackupInspector(new StoreOptions(s3), true));
   }
 
   @Override
   public boolean run(CopyContext context) throws IOException, InterruptedException {
+    if (to == null) { // picocli would require it of the subcommands too.
+      throw new ConfigException("--to is required. Run castellan backup --help for the options");
+    }
+    servers.resolve(context);
     CopyReport report = context.report();
     var policy = new Copier.Policy(false, skipsGaps, rate.bytesPerSecond(), REMEDY);
     long patienceMs = servers.patienceMs();
     Predicate<String> chosen = topics.filter(TopicChoice::isInternal);
     BackupStore backups = store.open(to, context);
-    ClusterClient client = servers.kafka(context);
+    ClusterClient client = servers.kafka("Source", context);
     ClusterTopics found = ClusterTopics.describe(client, chosen);
     BackupWriter writer = new BackupWriter(backups, found.clusterId());
     Map<String, TopicSpec> copied = define(found, writer, report);

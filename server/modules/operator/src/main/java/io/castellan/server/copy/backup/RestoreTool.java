@@ -24,6 +24,8 @@ import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.objectstore.ObjectStore;
+import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,11 +44,11 @@ import picocli.CommandLine.Option;
 
 /** The command {@code castellan restore}. */
 @Command(
-    name = "castellan restore",
+    name = "restore",
     description =
         "Restores a backup into a running Castellan cluster, with the same offsets. It overwrites no topic. Repeat the command to resume.",
     footer = CopyContext.EXIT_CODES)
-final class RestoreTool implements CopyContext.Action {
+public final class RestoreTool implements CopyContext.Action {
   /** Starts the marks, so that a restore and a mirror do not take each other's topics. */
   private static final String ORIGIN = "backup/";
 
@@ -84,12 +87,14 @@ final class RestoreTool implements CopyContext.Action {
   @Mixin CopyRate rate = new CopyRate();
   @Mixin TargetOptions target = new TargetOptions();
 
-  RestoreTool(StoreOptions store) {
-    this.store = store;
+  /** Takes what opens a store on S3. */
+  public RestoreTool(Function<StoreConfig, ObjectStore> s3) {
+    store = new StoreOptions(s3);
   }
 
   @Override
   public boolean run(CopyContext context) throws IOException, InterruptedException {
+    servers.resolve(context);
     CopyReport report = context.report();
     var policy =
         new Copier.Policy(
@@ -120,7 +125,7 @@ final class RestoreTool implements CopyContext.Action {
     Map<String, TopicSpec> specs = specs(backup, names, report);
     BackupReader reader = new BackupReader(backups, key, backup, names, untilMs);
 
-    ClusterClient client = servers.kafka(context);
+    ClusterClient client = servers.kafka("Target", context);
     TargetTopics created = new TargetTopics(client, target, true, report);
     Collection<String> refusals = created.check(specs).values();
     if (!refusals.isEmpty()) {

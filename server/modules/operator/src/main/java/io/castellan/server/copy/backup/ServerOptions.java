@@ -1,41 +1,41 @@
 package io.castellan.server.copy.backup;
 
+import io.castellan.server.cli.ClusterOptions;
+import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.config.HostPort;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.kafkaclient.ClusterClient;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that name the servers which a backup reads or a restore writes. */
 final class ServerOptions {
-  @Option(
-      names = "--bootstrap-server",
-      paramLabel = "HOST:PORT,…",
-      description = "One or more brokers (default: localhost:9092)")
-  String servers = "localhost:9092";
+  private static final int ZOOKEEPER_PORT = 2181;
 
-  @Option(
-      names = "--command-config",
-      paramLabel = "FILE",
-      description =
-          CopyContext.CLIENT_CONFIG
-              + ". Also amqp.user, amqp.password, zookeeper.digest and zookeeper.ssl.*")
-  @Nullable Path config;
+  @Mixin ClusterOptions cluster = new ClusterOptions();
 
   @Option(
       names = "--amqp",
       paramLabel = "http[s]://HOST:15672",
-      description = "The management API, for AMQP's definitions")
+      description =
+          "The management API, for AMQP's definitions. Its login is amqp.user and amqp.password in the profile or file")
   @Nullable String amqp;
 
   @Option(
       names = "--zookeeper",
       paramLabel = "HOST:PORT,…[/PATH]",
-      description = "The ensemble, for the applications' znodes")
+      description =
+          "The ensemble, for the applications' znodes. It uses zookeeper.digest and zookeeper.ssl.* of the profile or file")
   @Nullable String zooKeeper;
 
   @Option(
@@ -44,6 +44,46 @@ final class ServerOptions {
       description = "How long to retry without progress (default: 120)")
   int waitSeconds = 120;
 
+  private @Nullable ClusterTarget target;
+
+  /** Finds the brokers. They get no default if the other servers could be another cluster's. */
+  void resolve(CopyContext context) {
+    if (zooKeeper != null && zooKeeper.isBlank()) {
+      throw new ConfigException("--zookeeper is empty. Is a shell variable not set?");
+    }
+    target = cluster.resolve(context.call());
+    List<HostPort> others = new ArrayList<>();
+    if (amqp != null) {
+      others.add(DefinitionsApi.parse(amqp).address());
+    }
+    if (zooKeeper != null) {
+      Stream.of(zooKeeper.split("/", 2)[0].split(","))
+          .filter(server -> !server.isBlank())
+          .forEach(
+              server -> others.add(HostPort.parse("--zookeeper", server.strip(), ZOOKEEPER_PORT)));
+    }
+    boolean guessed =
+        switch (target.source()) {
+          case ADDRESS, FILE -> false;
+          case AMBIENT -> true;
+          case DEFAULT -> others.stream().noneMatch(ServerOptions::isLocal);
+        };
+    if (guessed && !others.isEmpty()) {
+      throw new ConfigException(
+          "%s may belong to another cluster than %s. Name the brokers too, with --bootstrap-server or --profile"
+              .formatted(others.get(0), target));
+    }
+  }
+
+  private static boolean isLocal(HostPort server) {
+    try {
+      InetAddress address = InetAddress.getByName(server.host());
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   long patienceMs() {
     if (waitSeconds < 1) {
       throw new ConfigException("--wait must be at least 1");
@@ -51,8 +91,8 @@ final class ServerOptions {
     return 1000L * waitSeconds;
   }
 
-  ClusterClient kafka(CopyContext context) throws IOException {
-    return context.connect("--bootstrap-server", servers, config);
+  ClusterClient kafka(String role, CopyContext context) throws IOException {
+    return context.connect(role, Objects.requireNonNull(target));
   }
 
   @Nullable DefinitionsApi amqp() {
@@ -64,6 +104,6 @@ final class ServerOptions {
   }
 
   private Map<String, String> entries() {
-    return config == null ? Map.of() : KafkaClientSecurityConfig.entries(config);
+    return Objects.requireNonNull(target).properties();
   }
 }

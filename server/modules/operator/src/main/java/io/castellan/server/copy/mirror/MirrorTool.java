@@ -6,8 +6,6 @@ import io.castellan.server.copy.CopyRate;
 import io.castellan.server.copy.TargetOptions;
 import io.castellan.server.copy.TopicChoice;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,11 +13,10 @@ import picocli.CommandLine.Option;
 
 /** The command {@code castellan mirror}. */
 @Command(
-    name = "castellan mirror",
-    description = {
-      "Follows topics of another cluster, with the same offsets, until they are promoted. It can be killed and started again.",
-      "See also castellan mirror status --help and castellan mirror promote --help."
-    },
+    name = "mirror",
+    subcommands = {Promotion.Status.class, Promotion.Promote.class},
+    description =
+        "Follows topics of another cluster, with the same offsets, until they are promoted. It can be killed and started again.",
     footer = CopyContext.EXIT_CODES)
 public final class MirrorTool implements CopyContext.Action {
   @Mixin MirrorClusters clusters = new MirrorClusters();
@@ -60,20 +57,6 @@ public final class MirrorTool implements CopyContext.Action {
       paramLabel = "HOST:PORT",
       description = "Serve Prometheus metrics at /metrics")
   @Nullable String metrics;
-
-  private MirrorTool() {}
-
-  /** Runs the command or one of its subcommands, and returns the exit code. */
-  public static int run(List<String> args, PrintStream out, PrintStream err)
-      throws InterruptedException {
-    return switch (args.isEmpty() ? "" : args.get(0)) {
-      case "status" ->
-          CopyContext.run(new Promotion.Status(), args.subList(1, args.size()), out, err);
-      case "promote" ->
-          CopyContext.run(new Promotion.Promote(), args.subList(1, args.size()), out, err);
-      default -> CopyContext.run(new MirrorTool(), args, out, err);
-    };
-  }
 
   @Override
   public boolean run(CopyContext context) throws IOException, InterruptedException {

@@ -43,7 +43,7 @@ final class Promotion {
   private static final long QUIET_MS = 1_000;
 
   @Command(
-      name = "castellan mirror status",
+      name = "status",
       description = "Says what the mirrored topics lack, and changes nothing.",
       footer = "Exit codes: 0 caught up, 1 not caught up or failed, 2 invalid arguments.")
   static final class Status implements CopyContext.Action {
@@ -57,7 +57,7 @@ final class Promotion {
   }
 
   @Command(
-      name = "castellan mirror promote",
+      name = "promote",
       description =
           "Checks that the mirrored topics have caught up, copies the groups' offsets once more, and opens the topics to producers. Stop the source's clients first.",
       footer = CopyContext.EXIT_CODES)

@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.tier.orphans;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.cli.CommandLineParser;
+import io.castellan.server.cli.ClusterTarget;
+import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.kafka.store.UnsupportedTopics;
@@ -17,7 +17,6 @@ import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
-import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.objectstore.ObjectStore;
 import java.io.IOException;
@@ -34,9 +33,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The {@code castellan remote-orphans} command. */
-public final class OrphanTool {
-  private static final int EXIT_FAILURE = 1;
-  private static final int EXIT_USAGE = 2;
+final class OrphanTool {
+
   private static final BrokerClientConfig CLIENT_CONFIG =
       new BrokerClientConfig("castellan", 10_000, 30_000, 256 << 20);
 
@@ -50,45 +48,22 @@ public final class OrphanTool {
     this.out = out;
   }
 
-  /** Runs the command, and returns its exit code. */
-  public static int run(
-      List<String> args, Map<String, String> environment, PrintStream out, PrintStream err)
-      throws InterruptedException {
-    OrphanOptions options = new OrphanOptions();
-    try {
-      if (CommandLineParser.parse(options, args).isUsageHelpRequested()) {
-        out.print(CommandLineParser.usage(options));
-      } else {
-        connect(options, options.settings(environment), out);
-      }
-      return 0;
-    } catch (ConfigException | IOException e) {
-      err.println("castellan: " + LogMessageEscaper.escape(String.valueOf(e.getMessage())));
-      return e instanceof IOException ? EXIT_FAILURE : EXIT_USAGE;
-    }
-  }
-
-  private static void connect(OrphanOptions options, Settings settings, PrintStream out)
+  static void run(OrphanOptions options, Settings settings, ClusterTarget target, Invocation call)
       throws IOException, InterruptedException {
     String reasonOff = TieredStorageSettings.reasonOff(settings);
     if (reasonOff != null) {
       throw new ConfigException("The config has no tiered storage: " + reasonOff);
     }
-    List<HostPort> servers = CommandLineParser.brokers(options.servers);
-    KafkaClientSecurityConfig security =
-        options.commandConfig == null
-            ? KafkaClientSecurityConfig.NONE
-            : KafkaClientSecurityConfig.read(options.commandConfig);
+    call.connect(target).metadata(List.of()); // Finds a wrong login before the store is listed.
     Map<String, String> keys = TieredStorageSettings.storageKeys(settings);
-    try (ObjectStore store = StorageBackend.parse(keys).open();
-        NettyTransport transport = NettyTransport.open("broker", 1)) {
+    try (ObjectStore store = StorageBackend.parse(keys).open()) {
       Codecs codecs = Codecs.interpreted();
       NettyTransport secured =
-          transport.withSecurity(ClientSecurityInitializer.of(security, codecs));
-      new OrphanTool(options, new StoreInventory(store, keys), out)
+          call.transport().withSecurity(ClientSecurityInitializer.of(target.security(), codecs));
+      new OrphanTool(options, new StoreInventory(store, keys), call.terminal().out())
           .compare(
               broker -> new BlockingKafkaClient(secured, codecs, broker, CLIENT_CONFIG),
-              servers,
+              target.servers(),
               MetadataConfig.of(settings).partitions());
     }
   }

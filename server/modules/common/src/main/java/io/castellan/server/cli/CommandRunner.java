@@ -1,0 +1,73 @@
+package io.castellan.server.cli;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import picocli.CommandLine.ParameterException;
+
+/** Parses a command's arguments, runs it, and turns its failure into a line and an exit code. */
+public final class CommandRunner {
+  public static final int EXIT_FAILURE = 1;
+  public static final int EXIT_USAGE = 2;
+
+  private CommandRunner() {}
+
+  /**
+   * Returns the exit code.
+   *
+   * @param command a {@link CommandAction}, or the parent of some
+   * @param arguments those after the command's name
+   */
+  public static int run(
+      Object command, List<String> arguments, Terminal terminal, Map<String, String> environment) {
+    try (var call = new Invocation(terminal, environment)) {
+      CommandLineParser.Parsed parsed = CommandLineParser.parse(command, arguments);
+      if (parsed.isUsageHelpRequested()) {
+        terminal.out().print(CommandLineParser.usage(parsed.command()));
+        return 0;
+      } else if (parsed.command().getCommand() instanceof CommandAction action) {
+        return action.run(call);
+      }
+      terminal.err().print(CommandLineParser.usage(parsed.command()));
+      return EXIT_USAGE;
+    } catch (ConfigException | ParameterException e) {
+      terminal.notice(String.valueOf(e.getMessage()));
+      return EXIT_USAGE;
+    } catch (InvalidPathException e) {
+      terminal.notice(ConfigException.describe(e));
+      return EXIT_USAGE;
+    } catch (IOException | UncheckedIOException | ClusterException | StorageException e) {
+      terminal.notice(describe(e));
+      return EXIT_FAILURE;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      terminal.notice("interrupted");
+      return EXIT_FAILURE;
+    } finally {
+      terminal.out().flush();
+    }
+  }
+
+  /** The message of a failed file operation is often only the file's name. */
+  private static String describe(Exception e) {
+    if (e instanceof UncheckedIOException wrapper && wrapper.getCause() != null) {
+      return describe(wrapper.getCause());
+    } else if (e instanceof NoSuchFileException) {
+      return e.getMessage() + ": no such file or directory";
+    } else if (e instanceof AccessDeniedException) {
+      return e.getMessage() + ": permission denied";
+    } else if (e instanceof FileAlreadyExistsException) {
+      return e.getMessage() + ": the file exists";
+    }
+    return Objects.requireNonNullElse(e.getMessage(), e.toString());
+  }
+}
