@@ -25,7 +25,7 @@ public final class ConsoleClusters {
   /** The keys of the one listener, which no cluster can change. */
   private static final Pattern LISTENER_KEYS =
       Pattern.compile(
-          "castellan\\.console\\.(listener|ui\\.enabled|allowed\\.hosts|public\\.metrics|ssl\\..*)");
+          "castellan\\.console\\.(listener|ui\\.enabled|allowed\\.hosts|public\\..*|ssl\\..*)");
 
   /** The keys whose values on the command line are the defaults of every cluster. */
   private static final Pattern SHARED_KEYS =

@@ -373,6 +373,11 @@ public record ConsoleConfig(
     return !isUiEnabled() || settings.getBoolean(PREFIX + "public.metrics");
   }
 
+  /** Returns whether anyone who reaches the listener may read why a health check fails. */
+  public boolean hasPublicHealthReasons() {
+    return settings.getBoolean(PREFIX + "public.health.reasons");
+  }
+
   /** Returns whether Kafka ACLs that name a host are checked against the browser's address. */
   public boolean checksHostAcls() {
     return settings.getBoolean(PREFIX + "kafka.host.acl.check.enabled");

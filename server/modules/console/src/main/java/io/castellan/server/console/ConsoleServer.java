@@ -159,21 +159,42 @@ public final class ConsoleServer implements AutoCloseable {
     }
   }
 
-  private static void respond(HttpCall request, String state, @Nullable String reasonNot) {
-    request.respond(
+  private void respond(HttpCall request, String state, @Nullable String reasonNot) {
+    respondToProbe(
+        request,
         reasonNot == null ? 200 : 503,
-        TEXT,
-        (reasonNot == null ? state : "not " + state + ": " + reasonNot) + "\n");
+        reasonNot == null ? state : "not " + state + ": " + reasonNot);
   }
 
-  private static void respond(HttpCall request, StopVerdict verdict) {
+  private void respond(HttpCall request, StopVerdict verdict) {
     int status =
         switch (verdict.answer()) {
           case YES -> 200;
           case NO_REDUNDANCY -> 409;
           case NOT_NOW -> 503;
         };
-    request.respond(status, TEXT, verdict.text() + "\n");
+    respondToProbe(request, status, verdict.text());
+  }
+
+  /**
+   * The status never depends on a login, which fails while the broker is down. Only the reason
+   * after the colon does.
+   */
+  private void respondToProbe(HttpCall request, int status, String line) {
+    String answer = line.split(":", 2)[0];
+    ConsoleApplication root = clusters.root();
+    if (status == 200 || config.hasPublicHealthReasons()) {
+      request.respond(status, TEXT, line + "\n");
+    } else if (root == null || !config.isUiEnabled() || request.header("Authorization") == null) {
+      request.respond(status, TEXT, answer + "\n");
+    } else {
+      scrapeWorker.submit(
+          request,
+          () -> {
+            boolean allowed = root.dispatcher(address().getPort()).mayDescribeCluster(request);
+            request.respond(status, TEXT, (allowed ? line : answer) + "\n");
+          });
+    }
   }
 
   private void scrapeIfAllowed(HttpCall request) {

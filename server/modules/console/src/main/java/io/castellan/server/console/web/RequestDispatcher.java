@@ -88,6 +88,20 @@ public final class RequestDispatcher {
    * Otherwise sends an error response.
    */
   public void ifMayDescribeCluster(HttpCall http, Consumer<HttpCall> responder) {
+    WebResponse refusal = refusalToDescribe(http);
+    if (refusal == null) {
+      responder.accept(http);
+    } else {
+      refusal.sendTo(http);
+    }
+  }
+
+  /** Like {@link #ifMayDescribeCluster}, but leaves the response to the caller. */
+  public boolean mayDescribeCluster(HttpCall http) {
+    return refusalToDescribe(http) == null;
+  }
+
+  private @Nullable WebResponse refusalToDescribe(HttpCall http) {
     WebRequest request = new WebRequest(http, new byte[0], mount);
     UserSession session = authenticator.anonymous();
     try {
@@ -99,10 +113,9 @@ public final class RequestDispatcher {
         throw OperationException.forbidden("This needs Describe permission on the cluster.");
       }
     } catch (RuntimeException e) {
-      failure(request, session, e).sendTo(http);
-      return;
+      return failure(request, session, e);
     }
-    responder.accept(http);
+    return null;
   }
 
   private UserSession session(WebRequest request) {

@@ -65,7 +65,9 @@ final class WebRequest {
 
   /** Returns whether the request is for the JSON API or for /metrics, and so expects no HTML. */
   boolean isApi() {
-    return rawPath().startsWith(mount.apiRoot() + "/") || rawPath().equals("/metrics");
+    return rawPath().startsWith(mount.apiRoot() + "/")
+        || rawPath().equals("/metrics")
+        || rawPath().startsWith("/health/");
   }
 
   /**
