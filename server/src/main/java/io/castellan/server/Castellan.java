@@ -9,15 +9,16 @@ import io.castellan.server.inspect.InspectCommand;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.logging.Logging;
 import io.castellan.server.logging.ProcessLog;
+import io.castellan.server.logging.StartupProgress;
 import io.castellan.server.logging.config.LogSetup;
 import io.castellan.server.metrics.CastellanVersion;
 import io.castellan.server.service.NodeHealth;
 import io.castellan.server.startup.ClassArchiver;
 import io.castellan.server.startup.ConfigCheckCommand;
 import io.castellan.server.startup.EnvVarConfigLoader;
-import io.castellan.server.startup.OpenListeners;
 import io.castellan.server.startup.ServerCommandLineOptions;
 import io.castellan.server.startup.ServerConfig;
+import io.castellan.server.startup.SideDoors;
 import io.castellan.server.startup.StatusFile;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
@@ -200,8 +201,11 @@ public final class Castellan {
     for (String line : config.warnings()) {
       log.warn("{}", line);
     }
-    for (String line : OpenListeners.warnings(config)) {
+    for (String line : SideDoors.warnings(config, LogSetup.systemProperties())) {
       log.warn("{}", line);
+      if (SideDoors.isSecured(config)) {
+        StartupProgress.warn(line);
+      }
     }
     if (fromEnv != null) {
       try {

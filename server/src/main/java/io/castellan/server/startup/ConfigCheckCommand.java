@@ -51,7 +51,7 @@ public final class ConfigCheckCommand {
     if (config.kraft() != null) {
       ConfigChecker.checkMetadataLog(config.kraft());
     }
-    warnings.addAll(OpenListeners.warnings(config));
+    warnings.addAll(SideDoors.warnings(config, systemProperties));
     warnings.forEach(warning -> lines.add("Warning: " + warning));
     lines.add(
         "The configuration is valid"

@@ -1,6 +1,7 @@
 package io.castellan.server.startup;
 
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
@@ -20,11 +21,11 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the listeners that other machines can use without authenticating. */
-public final class OpenListeners {
+final class OpenListeners {
   private static final String CLIENT_PORT = "The ZooKeeper client port";
   private static final String KAFKA_LISTENER = "The Kafka listener ";
 
-  private record Open(String listener, HostPort address, String remedy) {
+  record Open(String listener, HostPort address, String remedy) {
     String warning() {
       return listener
           + " is open to the network without authentication. "
@@ -42,7 +43,7 @@ public final class OpenListeners {
    * Returns the warnings about the listeners, including controller listeners, that other machines
    * can use without authenticating.
    */
-  public static List<String> warnings(ServerConfig config) {
+  static List<String> warnings(ServerConfig config) {
     OpenListeners open = new OpenListeners();
     if (config.kraft() != null) {
       open.addListeners(
@@ -70,15 +71,31 @@ public final class OpenListeners {
         && config.defaultPassword().equals("guest")
         && !config.loopbackUsers().contains("guest")
         && config.definitions().isEmpty()) {
-      for (AmqpConfig.Listener listener : config.listeners()) {
-        if (!needsCertificate(listener.tls())) {
-          InetSocketAddress address = listener.address();
-          add(
-              "The AMQP listener",
-              address.getAddress().getHostAddress(),
-              address.getPort(),
-              "Anyone can log in as guest, unless that user was changed. Set default_user and default_pass before the first start");
-        }
+      String remedy =
+          "Anyone can log in as guest, unless that user was changed. Set default_user and default_pass before the first start";
+      int before = found.size();
+      addAmqpPorts("The AMQP listener", config.listeners(), remedy);
+      if (found.size() == before && config.plugins().contains(Plugins.MANAGEMENT)) {
+        addAmqpPorts("AMQP's management port", config.managementListeners(), remedy);
+      }
+    }
+    String anonymous = config.anonymousUser();
+    if (anonymous != null
+        && !(anonymous.equals("guest") && config.anonymousPassword().equals("guest"))
+        && !config.loopbackUsers().contains(anonymous)
+        && config.authMechanisms().contains("ANONYMOUS")) {
+      addAmqpPorts(
+          "The AMQP listener",
+          config.listeners(),
+          "Anyone can act as " + anonymous + ". Set anonymous_login_user = none");
+    }
+  }
+
+  private void addAmqpPorts(String kind, List<AmqpConfig.Listener> listeners, String remedy) {
+    for (AmqpConfig.Listener listener : listeners) {
+      if (!needsCertificate(listener.tls())) {
+        InetSocketAddress address = listener.address();
+        add(kind, address.getAddress().getHostAddress(), address.getPort(), remedy);
       }
     }
   }
@@ -109,8 +126,18 @@ public final class OpenListeners {
     return warnings;
   }
 
+  static boolean hasOpenClientPort(ZooCfg config) {
+    OpenListeners open = new OpenListeners();
+    open.addClientPorts(config);
+    return !open.found.isEmpty();
+  }
+
+  static boolean requiresLogin(ZooCfg config) {
+    return config.auth().required().enabled() && !acceptsAnyPassword(config);
+  }
+
   private void addClientPorts(ZooCfg config) {
-    if (config.auth().required().enabled() && !acceptsAnyPassword(config)) {
+    if (requiresLogin(config)) {
       return;
     }
     String remedy = "Require SASL with sessionRequireClientSASLAuth, or ";
@@ -172,7 +199,7 @@ public final class OpenListeners {
   private void addListeners(String kind, ListenerSettings settings) {
     for (Endpoint listener : settings.listeners()) {
       ListenerSecurity security = settings.security(listener.name());
-      if (security.sasl() == null && !needsCertificate(security.tls())) {
+      if (!authenticates(security)) {
         add(
             kind + listener.name(),
             listener.host(),
@@ -182,7 +209,11 @@ public final class OpenListeners {
     }
   }
 
-  private static boolean needsCertificate(@Nullable TlsSettings tls) {
+  static boolean authenticates(ListenerSecurity security) {
+    return security.sasl() != null || needsCertificate(security.tls());
+  }
+
+  static boolean needsCertificate(@Nullable TlsSettings tls) {
     return tls != null && tls.clientCertificates() == TlsSettings.ClientCertificates.NEEDED;
   }
 
@@ -196,7 +227,7 @@ public final class OpenListeners {
    * Returns whether a host is a loopback address. It checks only the string, because a DNS lookup
    * could delay startup.
    */
-  private static boolean isLoopback(String host) {
+  static boolean isLoopback(String host) {
     return host.equalsIgnoreCase("localhost")
         || host.startsWith("127.")
         || host.equals("::1")

@@ -83,7 +83,9 @@ public record ServerConfig(
             commandLine.overrides(),
             settings -> withoutKafka.withKafka(settings, environment));
     addWarnings(warnings, brokerFile.toString(), config.kafkaReport());
-    return config.withWarnings(warnings).withBrokersAmqp(environment, false);
+    return SideDoors.closeSampleZooKeeper(config)
+        .withWarnings(warnings)
+        .withBrokersAmqp(environment, false);
   }
 
   /** Returns a copy with the config that preparing a KRaft node's directories has produced. */

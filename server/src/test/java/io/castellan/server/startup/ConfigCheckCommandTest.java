@@ -190,7 +190,8 @@ class ConfigCheckCommandTest {
         List.of(
             "Warning: The Kafka listener PLAINTEXT is open to the network without authentication.*"
                 + " address=0.0.0.0:1",
-            "The configuration is valid, with 1 warning"),
+            "Warning: Kafka's znodes have no ACLs.*",
+            "The configuration is valid, with 2 warnings"),
         checkBroker(
             "listeners=PLAINTEXT://:1,LOCAL://localhost:2,SASL://:3"
                 + " sasl.enabled.mechanisms=SCRAM-SHA-256"

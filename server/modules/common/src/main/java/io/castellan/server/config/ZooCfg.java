@@ -123,6 +123,32 @@ public record ZooCfg(
     return of(entries, dynamicConfig, Map.of(), myId, file, "", ConfigFileDiagnostics.NONE);
   }
 
+  /** Returns a copy whose plaintext client port is bound to this address. */
+  public ZooCfg withClientHost(String host) {
+    return new ZooCfg(
+        settings,
+        new ZooListener(host, listener.port(), listener.backlog(), listener.tcpKeepAlive()),
+        tls,
+        sessions,
+        limits,
+        disk,
+        flush,
+        purge,
+        auth,
+        nodeKinds,
+        writes,
+        roles,
+        fourLetterWords,
+        admin,
+        monitoring,
+        audit,
+        servers,
+        ensemble,
+        file,
+        text,
+        report);
+  }
+
   /** Returns whether servers without a {@code server.N} line here may connect as observers. */
   public boolean admitsUnlistedObservers() {
     return settings.getBoolean("zookeeper.castellan.unlisted.observers.enable");

@@ -31,6 +31,11 @@ public final class StartupProgress {
     update("catching up", holds);
   }
 
+  /** Has the script print a warning. */
+  public static void warn(String text) {
+    update("warning: " + LogMessageEscaper.escape(text), true);
+  }
+
   static void configuredBy(Path loggingFile) {
     update("configured by " + loggingFile, true);
   }
