@@ -12,7 +12,7 @@ import io.castellan.server.firststart.ControllerAnswer.Kind;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerException;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.net.Dialer;
 import io.castellan.server.net.NettyTransport;
 import io.netty.bootstrap.Bootstrap;
@@ -37,7 +37,6 @@ final class ControllerProbe implements AutoCloseable {
   static final int TIMEOUT_MS = 5_000;
 
   private static final int MAX_RESPONSE_BYTES = 64 * 1024;
-  private static final byte CONTROLLER_ENDPOINTS = 2;
 
   private final NettyTransport transport;
   private final HostPort address;
@@ -65,10 +64,9 @@ final class ControllerProbe implements AutoCloseable {
 
   /** Returns the answer, which never fails and arrives within a few timeouts. */
   CompletableFuture<ControllerAnswer> ask() {
-    var request = new DescribeCluster.Request(false, CONTROLLER_ENDPOINTS, false);
     return client
         .async()
-        .send(KafkaCall.of(request, DescribeCluster.Response.class).since(1))
+        .send(MetadataCalls.controllers())
         .thenApply(this::onResponse)
         .exceptionallyCompose(this::onFailure);
   }

@@ -8,9 +8,10 @@ import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.lane.Clock;
 import java.util.Collections;
 import java.util.List;
@@ -73,9 +74,8 @@ public final class AutoBalancer implements BalanceRun.Listener {
       if (id == self) {
         return true;
       }
-      var result =
-          client.send(id, BulkConfigRequests.describeBroker(id, List.of(ENABLE))).results().get(0);
-      if (result.configs().stream().anyMatch(config -> Boolean.parseBoolean(config.value()))) {
+      var config = client.send(id, ConfigCalls.describe(ConfigTarget.broker(id), List.of(ENABLE)));
+      if (Boolean.parseBoolean(config.value(ENABLE).orElse(""))) {
         return false;
       }
     }

@@ -1,35 +1,31 @@
 package io.castellan.server.balance;
 
-import static io.castellan.server.kafkaclient.BulkConfigRequests.BROKER;
-import static io.castellan.server.kafkaclient.BulkConfigRequests.TOPIC;
-
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.DescribeConfigs;
-import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.RequestBatches;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigEdit;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.lane.Clock;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Reads and changes dynamic configs. A change waits a little for the brokers to apply it. */
 public final class ConfigAdmin {
-  private static final byte DYNAMIC_BROKER_SOURCE = 2;
   private static final int TOPICS_PER_REQUEST = 1_000;
   private static final int POLL_MS = 50;
   private static final int PROPAGATION_MS = 5_000;
+  private static final ErrorCode GONE = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 
   private final ClusterClient client;
 
@@ -39,18 +35,17 @@ public final class ConfigAdmin {
 
   /** Returns the keys of the default dynamic config of all brokers. */
   Set<String> defaultKeys() {
-    return keys(client.sendToAnyBroker(describeBroker("")), config -> true);
+    return keys(client.sendToAnyBroker(describe(ConfigTarget.ALL_BROKERS)));
   }
 
   /** Changes the default config of all brokers. An empty value deletes its key. */
   void alterDefaults(Map<String, String> values) {
     if (!values.isEmpty()) {
       // In ZooKeeper mode, Apache's brokers can overwrite each other's changes.
-      check(client.sendToController(alterBroker("", values)), "the brokers");
-      await(
-          client.liveBrokers(),
-          id -> describeBroker(""),
-          response -> shows(response, config -> true, values));
+      client
+          .sendToController(ConfigCalls.alter(ConfigTarget.ALL_BROKERS, edits(values)))
+          .check("change the config of the brokers");
+      awaitBrokers(client.liveBrokers(), ConfigTarget.ALL_BROKERS, values);
     }
   }
 
@@ -58,19 +53,18 @@ public final class ConfigAdmin {
   Map<Integer, Set<String>> brokerKeys() {
     Map<Integer, Set<String>> keys = new TreeMap<>();
     client
-        .sendToAll(client.liveBrokers(), id -> describeBroker(Integer.toString(id)))
-        .forEach((id, response) -> keys.put(id, keys(response, ConfigAdmin::isOwn)));
+        .sendToAll(client.liveBrokers(), id -> describe(ConfigTarget.broker(id)))
+        .forEach((id, config) -> keys.put(id, keys(config)));
     return keys;
   }
 
   /** Changes a broker's own config. An empty value deletes its key. */
   public void alter(int brokerId, Map<String, String> values) {
-    String name = Integer.toString(brokerId);
-    check(client.send(brokerId, alterBroker(name, values)), "broker ");
-    await(
-        List.of(brokerId),
-        id -> describeBroker(name),
-        response -> shows(response, ConfigAdmin::isOwn, values));
+    ConfigTarget broker = ConfigTarget.broker(brokerId);
+    client
+        .send(brokerId, ConfigCalls.alter(broker, edits(values)))
+        .check("change the config of " + broker);
+    awaitBrokers(List.of(brokerId), broker, values);
   }
 
   /**
@@ -79,15 +73,10 @@ public final class ConfigAdmin {
   public Map<String, List<String>> topicValues(Collection<String> topics, List<String> keys) {
     Map<String, List<String>> values = new TreeMap<>();
     for (List<String> batch : RequestBatches.of(topics, TOPICS_PER_REQUEST)) {
-      for (var result :
-          client.sendToAnyBroker(BulkConfigRequests.describe(TOPIC, batch, keys)).results()) {
-        boolean denied = result.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code();
-        if (!isGone(result.errorCode()) && !denied) {
-          ClusterException.check(
-              result.errorCode(),
-              result.errorMessage(),
-              "read the config of topic " + result.resourceName());
-          values.put(result.resourceName(), values(result, keys));
+      for (var config : client.sendToAnyBroker(ConfigCalls.describeTopics(batch, keys))) {
+        if (!config.error().is(GONE, ErrorCode.TOPIC_AUTHORIZATION_FAILED)) {
+          config.error().check("read the config of " + config.target());
+          values.put(config.target().name(), values(config, keys));
         }
       }
     }
@@ -97,106 +86,68 @@ public final class ConfigAdmin {
   /** Gives topics a value for each key, of which an empty one deletes it. */
   public void alterTopics(List<String> keys, Map<String, List<String>> all) {
     for (List<String> batch : RequestBatches.of(all.keySet(), TOPICS_PER_REQUEST)) {
-      Map<String, List<String>> values = new TreeMap<>(all);
-      values.keySet().retainAll(Set.copyOf(batch));
-      check(client.sendToAnyBroker(BulkConfigRequests.alter(TOPIC, keys, values)), "topic ");
+      Map<String, List<ConfigEdit>> edits = new TreeMap<>();
+      for (String topic : batch) {
+        var row = Objects.requireNonNull(all.get(topic)).iterator();
+        edits.put(
+            topic, keys.stream().map(key -> ConfigEdit.setOrDelete(key, row.next())).toList());
+      }
+      send(edits, false);
+      Predicate<DescribedConfig> applied =
+          c -> c.error().is(GONE) || values(c, keys).equals(all.get(c.target().name()));
       await(
           client.liveBrokers(),
-          id -> BulkConfigRequests.describe(TOPIC, batch, keys),
-          response ->
-              response.results().stream()
-                  .allMatch(
-                      result ->
-                          isGone(result.errorCode())
-                              || values(result, keys).equals(values.get(result.resourceName()))));
+          ConfigCalls.describeTopics(batch, keys),
+          configs -> configs.stream().allMatch(applied));
     }
   }
 
   /** Fails unless the user may change these topics' key. */
   void requireAlterable(Set<String> topics, String key) {
-    Map<String, List<String>> values = new TreeMap<>();
-    topics.forEach(topic -> values.put(topic, List.of("")));
-    if (!values.isEmpty()) {
-      check(
-          client.sendToAnyBroker(BulkConfigRequests.alter(TOPIC, List.of(key), values, true)),
-          "topic ");
+    Map<String, List<ConfigEdit>> edits = new TreeMap<>();
+    topics.forEach(topic -> edits.put(topic, List.of(new ConfigEdit(key, null))));
+    if (!edits.isEmpty()) {
+      send(edits, true);
     }
   }
 
-  private static KafkaCall<?, DescribeConfigs.Response> describeBroker(String name) {
-    return BulkConfigRequests.describe(BROKER, List.of(name), null);
+  private void send(Map<String, List<ConfigEdit>> edits, boolean validateOnly) {
+    client
+        .sendToAnyBroker(ConfigCalls.alterTopics(edits, validateOnly))
+        .forEach((topic, e) -> e.ignoring(GONE).check("change the config of topic " + topic));
   }
 
-  private static KafkaCall<?, IncrementalAlterConfigs.Response> alterBroker(
-      String name, Map<String, String> values) {
-    return BulkConfigRequests.alter(
-        BROKER, List.copyOf(values.keySet()), Map.of(name, List.copyOf(values.values())));
+  private static KafkaCall<?, DescribedConfig> describe(ConfigTarget brokers) {
+    return ConfigCalls.describe(brokers, null);
   }
 
-  private static boolean isOwn(DescribeConfigs.Response.ResourceResult config) {
-    return config.configSource() == DYNAMIC_BROKER_SOURCE;
+  private static DescribedConfig checked(DescribedConfig config) {
+    return config.orThrow("read the brokers' config");
   }
 
-  /** Returns whether a broker has applied a change. A hidden value counts as the new one. */
-  private static boolean shows(
-      DescribeConfigs.Response response,
-      Predicate<DescribeConfigs.Response.ResourceResult> wanted,
-      Map<String, String> values) {
-    Set<String> present = keys(response, wanted);
-    Set<String> current =
-        keys(
-            response,
-            wanted.and(
-                config ->
-                    config.value() == null || config.value().equals(values.get(config.name()))));
+  private static List<ConfigEdit> edits(Map<String, String> values) {
     return values.entrySet().stream()
-        .allMatch(
-            e ->
-                e.getValue().isEmpty()
-                    ? !present.contains(e.getKey())
-                    : current.contains(e.getKey()));
+        .map(e -> ConfigEdit.setOrDelete(e.getKey(), e.getValue()))
+        .toList();
   }
 
-  private static Set<String> keys(
-      DescribeConfigs.Response response,
-      Predicate<DescribeConfigs.Response.ResourceResult> wanted) {
-    var result = response.results().get(0);
-    ClusterException.check(result.errorCode(), result.errorMessage(), "read the brokers' config");
-    return result.configs().stream()
-        .filter(wanted)
-        .map(config -> config.name())
-        .collect(Collectors.toSet());
+  private static Set<String> keys(DescribedConfig config) {
+    return checked(config).own().stream().map(entry -> entry.name()).collect(Collectors.toSet());
   }
 
-  private static List<String> values(DescribeConfigs.Response.Result result, List<String> keys) {
-    Map<String, String> all = new HashMap<>();
-    result
-        .configs()
-        .forEach(config -> all.put(config.name(), Objects.requireNonNullElse(config.value(), "")));
-    return keys.stream().map(key -> all.getOrDefault(key, "")).toList();
+  private static List<String> values(DescribedConfig config, List<String> keys) {
+    return keys.stream().map(key -> config.value(key).orElse("")).toList();
   }
 
-  private static boolean isGone(short errorCode) {
-    return errorCode == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code();
-  }
-
-  private static void check(IncrementalAlterConfigs.Response response, String resource) {
-    for (var result : response.responses()) {
-      if (!isGone(result.errorCode())) {
-        ClusterException.check(
-            result.errorCode(),
-            result.errorMessage(),
-            "change the config of " + resource + result.resourceName());
-      }
-    }
+  private void awaitBrokers(List<Integer> ids, ConfigTarget target, Map<String, String> values) {
+    await(ids, describe(target), config -> edits(values).stream().allMatch(checked(config)::shows));
   }
 
   /** The change may never show, because another one can follow it. So a timeout is no failure. */
-  private <T> void await(
-      List<Integer> brokers, IntFunction<KafkaCall<?, T>> read, Predicate<T> showsChange) {
+  private <T> void await(List<Integer> brokers, KafkaCall<?, T> read, Predicate<T> showsChange) {
     long deadlineMs = Clock.SYSTEM.monotonicMs() + PROPAGATION_MS;
     Map<Integer, KafkaCall<?, T>> behind = new TreeMap<>();
-    brokers.forEach(id -> behind.put(id, read.apply(id)));
+    brokers.forEach(id -> behind.put(id, read));
     while (true) {
       Map<Integer, T> responses = client.sendToEach(behind, false, down -> {});
       responses.values().removeIf(showsChange);

@@ -8,6 +8,7 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.logs.LogCluster;
 import java.util.Collection;
 import java.util.HashMap;
@@ -51,9 +52,7 @@ public final class LoadSnapshot {
     }
     Map<Integer, KafkaCall<?, DescribeLogDirs.Response>> calls = new TreeMap<>();
     for (var broker : metadata.brokers()) {
-      calls.put(
-          broker.nodeId(),
-          KafkaCall.of(new DescribeLogDirs.Request(null), DescribeLogDirs.Response.class));
+      calls.put(broker.nodeId(), PartitionCalls.logDirs(null));
     }
     client
         .sendToEach(calls, false, onSilence)

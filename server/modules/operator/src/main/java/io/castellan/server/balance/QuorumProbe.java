@@ -1,11 +1,10 @@
 package io.castellan.server.balance;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.health.QuorumView;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -44,8 +43,7 @@ public final class QuorumProbe {
 
   private static @Nullable QuorumView describe(ClusterClient client) {
     try {
-      var response =
-          client.sendToAnyBroker(KafkaCall.of(QuorumView.REQUEST, DescribeQuorum.Response.class));
+      var response = client.sendToAnyBroker(MetadataCalls.quorum());
       ClusterException.check(response.errorCode(), null, "describe the KRaft quorum");
       var quorum = response.topics().get(0).partitions().get(0);
       ClusterException.check(quorum.errorCode(), null, "describe the KRaft quorum");

@@ -5,12 +5,13 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.server.copy.core.CopyTail;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.CopyAppend;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,19 +37,10 @@ public final class ClusterSink implements BatchSink {
 
   /** Fails unless a broker has the extension. */
   public static void requireSupport(ClusterClient client, int broker) {
-    var result =
-        client
-            .send(
-                broker, BulkConfigRequests.describeBroker(broker, List.of(CopyAppend.VERSION_KEY)))
-            .results()
-            .get(0);
-    ClusterException.check(
-        result.errorCode(),
-        result.errorMessage(),
-        "describe the config of the target's broker " + broker);
-    if (result.configs().stream()
-        .noneMatch(
-            config -> config.name().equals(CopyAppend.VERSION_KEY) && config.value() != null)) {
+    var call = ConfigCalls.describe(ConfigTarget.broker(broker), List.of(CopyAppend.VERSION_KEY));
+    var config =
+        client.send(broker, call).orThrow("describe the config of the target's broker " + broker);
+    if (config.value(CopyAppend.VERSION_KEY).isEmpty()) {
       throw new ClusterException(
           ErrorCode.UNSUPPORTED_VERSION,
           "Broker "

@@ -4,12 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.TopicSpec;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.RequestBatches;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -27,7 +28,6 @@ public record ClusterTopics(
     SortedMap<String, TopicSpec> topics,
     SortedMap<String, String> failures) {
   static final int TOPICS_PER_REQUEST = 200;
-  private static final byte TOPIC_OVERRIDE = 1;
 
   /** Describes the topics that the user may see, without Kafka's internal ones. */
   public static ClusterTopics describe(ClusterClient client, Predicate<String> chosen) {
@@ -58,20 +58,17 @@ public record ClusterTopics(
       }
     }
     for (List<String> names : RequestBatches.of(found.topics.keySet(), TOPICS_PER_REQUEST)) {
-      for (var result :
-          client
-              .sendToAnyBroker(BulkConfigRequests.describe(BulkConfigRequests.TOPIC, names, null))
-              .results()) {
+      for (var result : client.sendToAnyBroker(ConfigCalls.describeTopics(names, null))) {
         Map<String, String> config =
-            requireNonNull(found.topics.get(result.resourceName())).config();
-        for (var entry : result.configs()) {
+            requireNonNull(found.topics.get(result.target().name())).config();
+        for (var entry : result.entries()) {
           if (entry.value() != null
-              && (entry.configSource() == TOPIC_OVERRIDE
+              && (entry.source() == ConfigSource.TOPIC
                   || CopiedConfig.PINNED.contains(entry.name()))) {
             config.put(entry.name(), entry.value());
           }
         }
-        found.check(result.resourceName(), result.errorCode());
+        found.check(result.target().name(), result.error().code().code());
       }
     }
     return found;

@@ -3,23 +3,21 @@ package io.castellan.server.copy;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.FindCoordinator;
-import io.castellan.kafka.protocol.message.ListGroups;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.kafka.protocol.message.OffsetCommit;
-import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.RequestBatches;
+import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.GroupCalls;
+import io.castellan.server.kafkaclient.admin.GroupListing;
+import io.castellan.server.kafkaclient.admin.OffsetCalls;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -70,16 +68,13 @@ public final class GroupOffsetCopier {
     }
     for (var broker : metadata.brokers()) {
       try {
-        var listed =
-            client.send(
-                broker.nodeId(),
-                KafkaCall.of(
-                    new ListGroups.Request(List.of(), List.of()), ListGroups.Response.class));
-        ClusterException.check(listed.errorCode(), null, "list the groups");
         List<String> ids =
-            listed.groups().stream()
-                .filter(group -> !group.protocolType().equals("share"))
-                .map(group -> group.groupId())
+            client
+                .send(broker.nodeId(), GroupCalls.list(broker.nodeId()))
+                .orThrow("list the groups")
+                .stream()
+                .filter(group -> !group.isShareGroup())
+                .map(GroupListing::id)
                 .toList();
         forEach(
             ids,
@@ -95,26 +90,18 @@ public final class GroupOffsetCopier {
   }
 
   private static KafkaCall<?, List<Commit>> fetch(String group, Predicate<String> topics) {
-    return KafkaCall.of(
-            new OffsetFetch.Request(group, null, List.of(), false), OffsetFetch.Response.class)
-        .versions(2, 7)
+    return OffsetCalls.fetch(group)
         .map(
-            response -> {
-              ClusterException.check(
-                  response.errorCode(), null, "fetch the offsets of group " + group);
+            found -> {
+              found.error().check("fetch the offsets of group " + group);
               List<Commit> commits = new ArrayList<>();
-              for (var topic : response.topics()) {
-                for (var each : topic.partitions()) {
-                  if (each.committedOffset() >= 0 && topics.test(topic.name())) {
-                    commits.add(
-                        new Commit(
-                            topic.name(),
-                            each.partitionIndex(),
-                            each.committedOffset(),
-                            Objects.requireNonNullElse(each.metadata(), "")));
-                  }
-                }
-              }
+              found
+                  .offsets()
+                  .forEach(
+                      (id, at) ->
+                          commits.add(
+                              new Commit(id.topic(), id.partition(), at.offset(), at.metadata())));
+              commits.removeIf(commit -> !topics.test(commit.topic));
               return commits;
             });
   }
@@ -232,37 +219,14 @@ public final class GroupOffsetCopier {
   }
 
   private static KafkaCall<?, Integer> findCoordinator(String group) {
-    return KafkaCall.of(
-            new FindCoordinator.Request(group, (byte) 0, List.of()), FindCoordinator.Response.class)
-        .versions(1, 3)
-        .map(
-            response -> {
-              ClusterException.check(
-                  response.errorCode(),
-                  null,
-                  "find the coordinator of group " + group + " in the target");
-              return response.nodeId();
-            });
+    return GroupCalls.coordinator(group)
+        .map(id -> id.orThrow("find the coordinator of group " + group + " in the target"));
   }
 
   private static KafkaCall<?, ErrorCode> commit(String group, Map<PartitionId, Commit> commits) {
-    var topics =
-        PartitionId.byTopic(
-            commits,
-            (index, commit) ->
-                new OffsetCommit.Request.Partition(index, commit.offset, -1, -1, commit.metadata),
-            (name, partitions) -> new OffsetCommit.Request.Topic(name, Uuid.ZERO, partitions));
-    return KafkaCall.of(
-            new OffsetCommit.Request(group, -1, "", null, -1, topics), OffsetCommit.Response.class)
-        .versions(5, 9)
-        .map(
-            response ->
-                response.topics().stream()
-                    .flatMap(topic -> topic.partitions().stream())
-                    .map(partition -> ErrorCode.forCode(partition.errorCode()))
-                    .filter(error -> error != ErrorCode.NONE)
-                    .findFirst()
-                    .orElse(ErrorCode.NONE));
+    Map<PartitionId, OffsetCalls.GroupOffset> offsets = new HashMap<>();
+    commits.forEach((id, c) -> offsets.put(id, new OffsetCalls.GroupOffset(c.offset, c.metadata)));
+    return OffsetCalls.commit(group, offsets).map(errors -> AdminError.first(errors).code());
   }
 
   /** Pipelines one call for each group. */

@@ -4,18 +4,15 @@ import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.CreatePartitions;
-import io.castellan.kafka.protocol.message.CreateTopics;
-import io.castellan.kafka.protocol.message.CreateTopics.Request.CreatableTopic;
-import io.castellan.kafka.protocol.message.CreateTopics.Request.CreatableTopicConfig;
-import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.RequestBatches;
+import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.ConfigEdit;
+import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
+import io.castellan.server.kafkaclient.admin.TopicCreation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -127,8 +124,8 @@ public final class TargetTopics {
 
   /** Sets up the topics that {@link #check} has accepted, and returns all refusals. */
   public Map<String, String> apply(Map<String, TopicSpec> wanted) throws InterruptedException {
-    List<CreatableTopic> created = new ArrayList<>();
-    Map<String, List<AlterableConfig>> changes = new TreeMap<>();
+    List<TopicCreation> created = new ArrayList<>();
+    Map<String, List<ConfigEdit>> changes = new TreeMap<>();
     adopt(wanted);
     wanted.forEach(
         (name, source) -> {
@@ -157,7 +154,7 @@ public final class TargetTopics {
             });
     int largest =
         created.stream()
-            .mapToInt(topic -> topic.numPartitions() + topic.configs().size())
+            .mapToInt(topic -> topic.partitions() + topic.config().size())
             .max()
             .orElse(1);
     RequestBatches.of(created, Math.max(1, RECORDS_PER_REQUEST / largest))
@@ -190,7 +187,7 @@ public final class TargetTopics {
         problem -> report.notice("Topic " + name + " is copied without a setting: " + problem));
   }
 
-  private CreatableTopic creation(String name, TopicSpec source) {
+  private TopicCreation creation(String name, TopicSpec source) {
     short replicas =
         options.replicas != null ? options.replicas : (short) Math.min(brokers, source.replicas());
     if (options.replicas == null && replicas < source.replicas()) {
@@ -199,15 +196,13 @@ public final class TargetTopics {
               + count(brokers, "running broker")
               + ", so topics get fewer replicas than in the source.");
     }
-    List<CreatableTopicConfig> config = new ArrayList<>();
-    config.add(new CreatableTopicConfig(TopicConfig.COPY_KEY, source.origin()));
-    config(name, source, replicas)
-        .forEach((key, value) -> config.add(new CreatableTopicConfig(key, value)));
-    return new CreatableTopic(name, source.partitions(), replicas, List.of(), config);
+    Map<String, String> config = new TreeMap<>(config(name, source, replicas));
+    config.put(TopicConfig.COPY_KEY, source.origin());
+    return new TopicCreation(name, source.partitions(), replicas, config);
   }
 
-  private List<AlterableConfig> changes(String name, TopicSpec topic, Map<String, String> config) {
-    List<AlterableConfig> changes = new ArrayList<>();
+  private List<ConfigEdit> changes(String name, TopicSpec topic, Map<String, String> config) {
+    List<ConfigEdit> changes = new ArrayList<>();
     for (String key : CopiedConfig.changed(topic.config(), config)) {
       String current = topic.config().get(key);
       if (topic.copyOf() != null
@@ -217,51 +212,34 @@ public final class TargetTopics {
             "Topic %s keeps %s=%s in the target, because the source's value could delete records. Change it with kafka-configs.sh if you want that."
                 .formatted(name, key, current));
       } else {
-        changes.add(TopicMarks.change(key, config.get(key)));
+        changes.add(new ConfigEdit(key, config.get(key)));
       }
     }
     return changes;
   }
 
-  private void create(List<CreatableTopic> topics, Map<String, TopicSpec> wanted) {
-    var request = new CreateTopics.Request(topics, ClusterClient.ADMIN_TIMEOUT_MS, false);
-    for (var result :
-        client.sendToController(KafkaCall.of(request, CreateTopics.Response.class)).topics()) {
-      ErrorCode error = ErrorCode.forCode(result.errorCode());
-      // If another has created it meanwhile, its leaders check the mark.
-      if (error == ErrorCode.NONE
-          || error == ErrorCode.REQUEST_TIMED_OUT
-          || error == ErrorCode.TOPIC_ALREADY_EXISTS) {
-        marks.put(result.name(), requireNonNull(wanted.get(result.name())).origin());
-      } else {
-        refusals.put(
-            result.name(),
-            ClusterException.describe(
-                    result.errorCode(),
-                    result.errorMessage(),
-                    "create topic " + result.name() + " in the target")
-                + (error == ErrorCode.INVALID_CONFIG ? " --topic-config replaces a value." : ""));
-      }
-    }
+  private void create(List<TopicCreation> topics, Map<String, TopicSpec> wanted) {
+    var results =
+        client.sendToController(TopicAdminCalls.create(topics, ClusterClient.ADMIN_TIMEOUT_MS));
+    results.forEach(
+        (name, error) -> {
+          // If another has created it meanwhile, its leaders check the mark.
+          if (error.is(
+              ErrorCode.NONE, ErrorCode.REQUEST_TIMED_OUT, ErrorCode.TOPIC_ALREADY_EXISTS)) {
+            marks.put(name, requireNonNull(wanted.get(name)).origin());
+          } else {
+            String hint =
+                error.is(ErrorCode.INVALID_CONFIG) ? " --topic-config replaces a value." : "";
+            refusals.put(name, error.describe("create topic " + name + " in the target") + hint);
+          }
+        });
   }
 
   private void grow(String name, int partitions) {
-    var request =
-        new CreatePartitions.Request(
-            List.of(new CreatePartitions.Request.Topic(name, partitions, null)),
-            ClusterClient.ADMIN_TIMEOUT_MS,
-            false);
-    var result =
-        client
-            .sendToController(KafkaCall.of(request, CreatePartitions.Response.class))
-            .results()
-            .get(0);
-    if (result.errorCode() != ErrorCode.NONE.code()) {
-      report.notice(
-          ClusterException.describe(
-              result.errorCode(),
-              result.errorMessage(),
-              "add partitions to topic " + name + " in the target"));
+    var call = TopicAdminCalls.grow(name, partitions, ClusterClient.ADMIN_TIMEOUT_MS);
+    AdminError error = client.sendToController(call);
+    if (error.failed()) {
+      report.notice(error.describe("add partitions to topic " + name + " in the target"));
     }
   }
 }

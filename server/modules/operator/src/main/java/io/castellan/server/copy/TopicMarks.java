@@ -1,14 +1,13 @@
 package io.castellan.server.copy;
 
-import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
-import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
 import io.castellan.server.config.TopicConfig;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.RequestBatches;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigEdit;
+import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.lane.Clock;
 import java.util.Collection;
 import java.util.HashMap;
@@ -17,6 +16,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,23 +39,18 @@ public final class TopicMarks {
   static void set(
       ClusterClient client, Collection<String> topics, Function<String, @Nullable String> mark)
       throws InterruptedException {
-    Map<String, List<AlterableConfig>> changes = new TreeMap<>();
+    Map<String, List<ConfigEdit>> changes = new TreeMap<>();
     topics.forEach(
-        name -> changes.put(name, List.of(change(TopicConfig.COPY_KEY, mark.apply(name)))));
+        name -> changes.put(name, List.of(new ConfigEdit(TopicConfig.COPY_KEY, mark.apply(name)))));
     Collection<String> failures = alter(client, changes).values();
     if (!failures.isEmpty()) {
       throw ClusterException.unavailable(failures.iterator().next());
     }
+    Predicate<DescribedConfig> shows =
+        config -> config.entries().isEmpty() == (mark.apply(config.target().name()) == null);
     var applied =
-        BulkConfigRequests.describe(
-                BulkConfigRequests.TOPIC, List.copyOf(topics), List.of(TopicConfig.COPY_KEY))
-            .map(
-                response ->
-                    response.results().stream()
-                        .allMatch(
-                            result ->
-                                result.configs().isEmpty()
-                                    == (mark.apply(result.resourceName()) == null)));
+        ConfigCalls.describeTopics(topics, List.of(TopicConfig.COPY_KEY))
+            .map(configs -> configs.stream().allMatch(shows));
     Map<Integer, KafkaCall<?, Boolean>> calls = new HashMap<>();
     client.liveBrokers().forEach(broker -> calls.put(broker, applied));
     long deadlineMs = Clock.SYSTEM.monotonicMs() + PROPAGATION_MS;
@@ -64,39 +60,17 @@ public final class TopicMarks {
     }
   }
 
-  /** Returns the operation that sets a key, or deletes it for null. */
-  static AlterableConfig change(String key, @Nullable String value) {
-    return new AlterableConfig(key, (byte) (value == null ? 1 : 0), value);
-  }
-
   /** Changes topics' configs, and returns the reason for each that failed. */
-  static Map<String, String> alter(
-      ClusterClient client, Map<String, List<AlterableConfig>> changes) {
+  static Map<String, String> alter(ClusterClient client, Map<String, List<ConfigEdit>> changes) {
     Map<String, String> failures = new TreeMap<>();
     for (var some : RequestBatches.of(changes.entrySet(), ClusterTopics.TOPICS_PER_REQUEST)) {
-      var resources =
-          some.stream()
-              .map(
-                  each ->
-                      new IncrementalAlterConfigs.Request.AlterConfigsResource(
-                          BulkConfigRequests.TOPIC, each.getKey(), each.getValue()))
-              .toList();
-      for (var result :
-          client
-              .sendToAnyBroker(
-                  KafkaCall.of(
-                      new IncrementalAlterConfigs.Request(resources, false),
-                      IncrementalAlterConfigs.Response.class))
-              .responses()) {
-        if (result.errorCode() != ErrorCode.NONE.code()) {
-          failures.put(
-              result.resourceName(),
-              ClusterException.describe(
-                  result.errorCode(),
-                  result.errorMessage(),
-                  "change the config of topic " + result.resourceName() + " in the target"));
-        }
-      }
+      var edits = some.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+      var errors = client.sendToAnyBroker(ConfigCalls.alterTopics(edits, false));
+      errors.values().removeIf(error -> !error.failed());
+      errors.forEach(
+          (name, e) ->
+              failures.put(
+                  name, e.describe("change the config of topic " + name + " in the target")));
     }
     return failures;
   }

@@ -26,9 +26,11 @@ public record DescribedConfig(ConfigTarget target, List<Entry> entries, AdminErr
     return entries.stream().filter(entry -> entry.name.equals(key)).findAny().map(Entry::value);
   }
 
-  /** Returns the entries that are set on the resource itself. */
+  /** Returns the entries that are set on the resource itself. The defaults list no others. */
   public List<Entry> own() {
-    return entries.stream().filter(entry -> entry.source == target.ownSource()).toList();
+    return target.equals(ConfigTarget.ALL_BROKERS)
+        ? entries
+        : entries.stream().filter(entry -> entry.source == target.ownSource()).toList();
   }
 
   /** Returns whether a change has been applied. A hidden value counts as the new one. */

@@ -1,6 +1,7 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ConfigResource;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BrokerConfigEditor(List<ConfigResource.ConfigEntry> configs) {
   /** The config resource for the cluster-wide default broker config. */
-  public static final ConfigResource DEFAULTS = new ConfigResource(ConfigResource.Type.BROKER, "");
+  public static final ConfigResource DEFAULTS = new ConfigResource(ConfigTarget.Type.BROKER, "");
 
   record BrokerKey(int id, String key) {
     BrokerKey {

@@ -1,15 +1,15 @@
 package io.castellan.server.console.brokers;
 
-import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -56,17 +56,13 @@ public record ConnectionsByClientSoftware(
       throw OperationException.forbidden(
           "The list of connected clients needs Describe permission on the cluster.");
     }
-    DescribeConfigs.Response.Result result =
-        session
-            .kafka()
-            .send(input.id(), BulkConfigRequests.describeBroker(input.id(), List.of(KEY)))
-            .results()
-            .get(0);
-    KafkaErrorTranslator.check(
-        result.errorCode(), result.errorMessage(), "list the clients of broker " + input.id());
-    String table = result.configs().isEmpty() ? null : result.configs().get(0).value();
+    var call = ConfigCalls.describe(ConfigTarget.broker(input.id()), List.of(KEY));
+    DescribedConfig config = session.kafka().send(input.id(), call);
+    KafkaErrorTranslator.check(config.error(), "list the clients of broker " + input.id());
     List<ClientSoftware> clients =
-        Objects.requireNonNullElse(table, "")
+        config
+            .value(KEY)
+            .orElse("")
             .lines()
             .map(line -> line.split(",", -1))
             .collect(
@@ -90,7 +86,7 @@ public record ConnectionsByClientSoftware(
                     .thenComparing(ClientSoftware::listener))
             .toList();
     return new ConnectionsByClientSoftware(
-        table != null,
+        config.value(KEY).isPresent(),
         clients.stream().mapToInt(ClientSoftware::connections).sum(),
         ListPage.of(clients, input.page(), input.pageSize()));
   }

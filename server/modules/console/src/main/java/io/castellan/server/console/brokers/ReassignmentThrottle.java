@@ -3,15 +3,14 @@ package io.castellan.server.console.brokers;
 import static io.castellan.server.balance.MoveThrottle.RATE_KEYS;
 import static io.castellan.server.balance.MoveThrottle.REPLICA_KEYS;
 
-import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.server.balance.ConfigAdmin;
 import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.core.Move;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
-import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
@@ -37,7 +36,6 @@ public record ReassignmentThrottle(
     @OpenApiDescription("The topics that list throttled replicas") List<String> topics) {
 
   private static final List<String> UNSET = List.of("", "");
-  private static final byte DYNAMIC_BROKER_SOURCE = 2;
 
   /** The replication throttle rate of one broker. */
   public record BrokerRate(
@@ -71,23 +69,18 @@ public record ReassignmentThrottle(
 
   static List<BrokerRate> fetchRates(
       KafkaClusterClient kafka, Set<Integer> brokerIds, Consumer<String> onFailure) {
-    Map<Integer, KafkaCall<?, DescribeConfigs.Response>> calls = new TreeMap<>();
-    brokerIds.forEach(id -> calls.put(id, BulkConfigRequests.describeBroker(id, RATE_KEYS)));
+    Map<Integer, KafkaCall<?, DescribedConfig>> calls = new TreeMap<>();
+    brokerIds.forEach(
+        id -> calls.put(id, ConfigCalls.describe(ConfigTarget.broker(id), RATE_KEYS)));
     List<BrokerRate> rates = new ArrayList<>();
     kafka
         .sendToEach(calls, onFailure)
         .forEach(
-            (id, response) -> {
-              DescribeConfigs.Response.Result result = response.results().get(0);
-              if (result.errorCode() != ErrorCode.NONE.code()) {
-                onFailure.accept(
-                    ClusterException.describe(
-                        result.errorCode(), result.errorMessage(), "read replication throttles"));
+            (id, config) -> {
+              if (config.error().failed()) {
+                onFailure.accept(config.error().describe("read replication throttles"));
               }
-              List<DescribeConfigs.Response.ResourceResult> set =
-                  result.configs().stream()
-                      .filter(config -> config.configSource() == DYNAMIC_BROKER_SOURCE)
-                      .toList();
+              List<DescribedConfig.Entry> set = config.own();
               if (!set.isEmpty()) {
                 rates.add(new BrokerRate(id, lowestRate(set)));
               }
@@ -95,7 +88,7 @@ public record ReassignmentThrottle(
     return rates;
   }
 
-  private static @Nullable Long lowestRate(List<DescribeConfigs.Response.ResourceResult> configs) {
+  private static @Nullable Long lowestRate(List<DescribedConfig.Entry> configs) {
     return configs.stream()
         .map(config -> String.valueOf(config.value()).strip())
         .filter(value -> value.matches("\\d{1,18}"))

@@ -1,12 +1,13 @@
 package io.castellan.server.console.brokers;
 
-import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.ReassignmentPlanner;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
@@ -60,16 +61,10 @@ final class ReplicationPlan {
   }
 
   private static void checkMinIsr(KafkaClusterClient kafka, String topic, int factor) {
-    DescribeConfigs.Response.Result result =
-        kafka
-            .sendToAnyBroker(
-                BulkConfigRequests.describe(
-                    BulkConfigRequests.TOPIC, List.of(topic), List.of(MIN_ISR)))
-            .results()
-            .get(0);
-    KafkaErrorTranslator.check(
-        result.errorCode(), result.errorMessage(), "read " + MIN_ISR + " of topic " + topic);
-    for (DescribeConfigs.Response.ResourceResult config : result.configs()) {
+    DescribedConfig result =
+        kafka.sendToAnyBroker(ConfigCalls.describe(ConfigTarget.topic(topic), List.of(MIN_ISR)));
+    KafkaErrorTranslator.check(result.error(), "read " + MIN_ISR + " of topic " + topic);
+    for (DescribedConfig.Entry config : result.entries()) {
       if (config.value() != null && Integer.parseInt(config.value().strip()) > factor) {
         throw OperationException.conflict(
             "Topic "

@@ -2,7 +2,6 @@ package io.castellan.server.kafka.broker;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.health.HealthSource;
 import io.castellan.server.health.StopRule;
@@ -14,8 +13,8 @@ import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.logs.LogCluster;
 import java.util.List;
 import java.util.Set;
@@ -128,9 +127,7 @@ final class BrokerChecks implements HealthSource {
   private CompletableFuture<?> ping(int peer) {
     KafkaSender client = cluster.client(peer, "health-" + cluster.brokerId());
     return client
-        .send(
-            KafkaCall.of(
-                new Metadata.Request(List.of(), true, false, false), Metadata.Response.class))
+        .send(MetadataCalls.brokers())
         .orTimeout(PEER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .whenComplete((response, failure) -> client.close());
   }

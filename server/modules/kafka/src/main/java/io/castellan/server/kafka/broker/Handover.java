@@ -14,6 +14,7 @@ import io.castellan.server.kafka.replication.core.HandoverPlanner.Fitness;
 import io.castellan.server.kafka.replication.core.HandoverPlanner.Plan;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.lane.Lane;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -99,12 +100,7 @@ final class Handover {
     if (nowMs >= nextAskMs) {
       nextAskMs = nowMs + ASK_INTERVAL_MS;
       if (plan.fenced() && broker.stuck() && !isReplaced) {
-        ask(
-            others,
-            id ->
-                KafkaCall.of(
-                    new Metadata.Request(List.of(), false, false, false), Metadata.Response.class),
-            this::onBrokers);
+        ask(others, id -> MetadataCalls.brokers(), this::onBrokers);
       } else if (isPressed) {
         ask(others, StateRoomReport::ask, pressure::onRoom);
       }

@@ -42,6 +42,7 @@ import io.castellan.server.kafka.security.runtime.ListenerSecurityFactory;
 import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
@@ -307,8 +308,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     Runnable describe =
         () ->
             healthChannel.send(
-                DescribeQuorum.Response.class,
-                (version, versions) -> QuorumView.REQUEST,
+                MetadataCalls.quorum(),
                 DescribeQuorum.Response::errorCode,
                 settings.quorum().requestTimeoutMs(),
                 response -> verdict.complete(QuorumView.canStop(settings.nodeId(), response)),

@@ -2,10 +2,6 @@ package io.castellan.server.kafka.logcluster;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
-import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignablePartition;
-import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
-import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.StoredConfigs;
@@ -17,10 +13,15 @@ import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.MetadataStore;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.AdminResult;
+import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.logs.LogCluster;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -153,61 +154,33 @@ final class TopicAdmin {
   }
 
   CompletableFuture<Void> reassign(String topic, Map<Integer, List<Integer>> replicas) {
-    List<ReassignablePartition> partitions =
-        replicas.entrySet().stream()
-            .map(entry -> new ReassignablePartition(entry.getKey(), entry.getValue()))
-            .toList();
-    var request =
-        new AlterPartitionReassignments.Request(
-            TIMEOUT_MS, true, List.of(new ReassignableTopic(topic, partitions)));
-    return askController(
-        "reassign",
-        topic,
-        KafkaCall.of(request, AlterPartitionReassignments.Response.class)
-            .map(TopicAdmin::reassignmentError));
-  }
-
-  private static ErrorCode reassignmentError(AlterPartitionReassignments.Response response) {
-    return response.responses().stream()
-        .flatMap(topic -> topic.partitions().stream())
-        .map(partition -> ErrorCode.forCode(partition.errorCode()))
-        .filter(error -> error != ErrorCode.NONE)
-        .findFirst()
-        .orElse(ErrorCode.forCode(response.errorCode()));
+    Map<PartitionId, Optional<List<Integer>>> moves = new TreeMap<>();
+    replicas.forEach((index, ids) -> moves.put(new PartitionId(topic, index), Optional.of(ids)));
+    return askController("reassign", topic, PartitionCalls.reassign(moves, TIMEOUT_MS));
   }
 
   CompletableFuture<Void> electPreferred(String topic, List<Integer> partitions) {
-    var request =
-        new ElectLeaders.Request(
-            (byte) 0,
-            List.of(new ElectLeaders.Request.TopicPartitions(topic, partitions)),
-            TIMEOUT_MS);
+    var ids = partitions.stream().map(index -> new PartitionId(topic, index)).toList();
     return askController(
-        "elect the leaders of",
-        topic,
-        KafkaCall.of(request, ElectLeaders.Response.class).map(TopicAdmin::electionError));
+        "elect the leaders of", topic, PartitionCalls.electPreferred(ids, TIMEOUT_MS));
   }
 
-  private static ErrorCode electionError(ElectLeaders.Response response) {
-    return response.replicaElectionResults().stream()
-        .flatMap(topic -> topic.partitionResult().stream())
-        .map(partition -> ErrorCode.forCode(partition.errorCode()))
-        .filter(
-            error ->
-                error != ErrorCode.NONE
-                    && error != ErrorCode.ELECTION_NOT_NEEDED
-                    && error != ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE)
-        .findFirst()
-        .orElse(ErrorCode.forCode(response.errorCode()));
+  private static ErrorCode firstError(AdminResult<Map<PartitionId, AdminError>> result) {
+    return result.value().values().stream()
+        .map(
+            e ->
+                e.ignoring(ErrorCode.ELECTION_NOT_NEEDED, ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE))
+        .reduce(result.error(), AdminError::or)
+        .code();
   }
 
   private CompletableFuture<Void> askController(
-      String action, String topic, KafkaCall<?, ErrorCode> call) {
+      String action, String topic, KafkaCall<?, AdminResult<Map<PartitionId, AdminError>>> call) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     KafkaSender controller = clients.apply(metadata.image().controllerId());
     var unused =
         controller
-            .send(call)
+            .send(call.map(TopicAdmin::firstError))
             .whenComplete(
                 (error, failure) -> {
                   controller.close();

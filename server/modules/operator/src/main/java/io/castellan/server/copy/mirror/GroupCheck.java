@@ -1,13 +1,12 @@
 package io.castellan.server.copy.mirror;
 
-import io.castellan.kafka.protocol.message.DescribeGroups;
-import io.castellan.kafka.protocol.message.ListGroups;
 import io.castellan.server.copy.GroupOffsetCopier;
 import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.GroupCalls;
+import io.castellan.server.kafkaclient.admin.GroupListing;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -62,26 +61,13 @@ final class GroupCheck {
     Map<String, String> states = new HashMap<>();
     for (int broker : client.liveBrokers()) {
       try {
-        var listed =
-            client
-                .send(
-                    broker,
-                    KafkaCall.of(
-                        new ListGroups.Request(List.of(), List.of()), ListGroups.Response.class))
-                .groups();
-        listed.forEach(group -> states.put(group.groupId(), group.groupState()));
+        var listed = client.send(broker, GroupCalls.list(broker)).value();
+        listed.forEach(group -> states.put(group.id(), group.state()));
         // Kafka lists the states from 2.6 on (KIP-518).
         List<String> unknown =
-            listed.stream()
-                .filter(group -> group.groupState().isEmpty())
-                .map(group -> group.groupId())
-                .toList();
+            listed.stream().filter(group -> group.state().isEmpty()).map(GroupListing::id).toList();
         client
-            .send(
-                broker,
-                KafkaCall.of(
-                    new DescribeGroups.Request(unknown, false), DescribeGroups.Response.class))
-            .groups()
+            .send(broker, GroupCalls.describeClassic(unknown))
             .forEach(group -> states.put(group.groupId(), group.groupState()));
       } catch (ClusterException e) {
         onFailure.accept(e.getMessage());

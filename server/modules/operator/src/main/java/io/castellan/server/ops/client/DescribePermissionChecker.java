@@ -2,7 +2,7 @@ package io.castellan.server.ops.client;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeGroups;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.GroupCalls;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -34,11 +34,8 @@ public final class DescribePermissionChecker {
     if (groups.isEmpty()) {
       return Set.of();
     }
-    DescribeGroups.Request request =
-        new DescribeGroups.Request(List.copyOf(Set.copyOf(groups)), false);
     return kafka
-        .sendToAnyBroker(KafkaCall.of(request, DescribeGroups.Response.class))
-        .groups()
+        .sendToAnyBroker(GroupCalls.describeClassic(List.copyOf(Set.copyOf(groups))))
         .stream()
         .filter(group -> AUTHORIZED.contains(ErrorCode.forCode(group.errorCode())))
         .map(DescribeGroups.Response.DescribedGroup::groupId)

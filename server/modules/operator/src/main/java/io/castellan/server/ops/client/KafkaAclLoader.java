@@ -1,10 +1,11 @@
 package io.castellan.server.ops.client;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.AclBinding;
+import io.castellan.server.kafkaclient.admin.AclCalls;
+import io.castellan.server.kafkaclient.admin.AclQuery;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.KafkaAcl;
 import io.castellan.server.ops.OperationException;
@@ -20,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class KafkaAclLoader implements AutoCloseable {
   /** How long the ACLs of a remote cluster are reused. One page makes several HTTP requests. */
   private static final long CACHE_MS = 2_000;
-
-  private static final byte ANY = 1;
-  private static final byte ALLOW = 3;
 
   private record CachedAcls(List<KafkaAcl> acls, long loadedAtMs) {}
 
@@ -96,24 +94,17 @@ final class KafkaAclLoader implements AutoCloseable {
 
   /** Returns null if the client may not describe ACLs. */
   private static @Nullable List<KafkaAcl> describe(KafkaClusterClient kafka) {
-    DescribeAcls.Request all = new DescribeAcls.Request(ANY, null, ANY, null, null, ANY, ANY);
-    DescribeAcls.Response response =
-        kafka.sendToAnyBroker(KafkaCall.of(all, DescribeAcls.Response.class).since(1));
-    if (response.errorCode() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code()) {
+    var found = kafka.sendToAnyBroker(AclCalls.describe(AclQuery.ALL));
+    if (found.error().is(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)) {
       return null;
     }
-    if (response.errorCode() != ErrorCode.SECURITY_DISABLED.code()) {
-      KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list ACLs");
-    }
+    KafkaErrorTranslator.check(found.error().ignoring(ErrorCode.SECURITY_DISABLED), "list ACLs");
     List<KafkaAcl> acls = new ArrayList<>();
-    for (DescribeAcls.Response.Resource each : response.resources()) {
-      KafkaAcl.Resource resource =
-          new KafkaAcl.Resource(each.resourceType(), each.patternType(), each.resourceName());
-      for (DescribeAcls.Response.AclDescription entry : each.acls()) {
-        boolean allows = entry.permissionType() == ALLOW;
-        acls.add(
-            new KafkaAcl(resource, entry.principal(), entry.host(), entry.operation(), allows));
-      }
+    for (var acl : found.value()) {
+      var resource =
+          new KafkaAcl.Resource(acl.resourceType(), acl.resourcePatternType(), acl.resourceName());
+      boolean allows = acl.permissionType() == AclBinding.Permission.ALLOW.code();
+      acls.add(new KafkaAcl(resource, acl.principal(), acl.host(), acl.operation(), allows));
     }
     return acls;
   }

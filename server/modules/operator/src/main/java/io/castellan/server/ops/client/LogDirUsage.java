@@ -4,12 +4,14 @@ import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,24 +33,17 @@ public record LogDirUsage(Map<Integer, List<DescribeLogDirs.Response.Result>> by
       Collection<Integer> brokerIds,
       @Nullable Collection<Metadata.Response.Topic> topics,
       Consumer<String> onFailure) {
-    DescribeLogDirs.Request request =
-        new DescribeLogDirs.Request(
-            topics == null ? null : topics.stream().map(LogDirUsage::allPartitions).toList());
+    var call =
+        PartitionCalls.logDirs(
+            topics == null ? null : topics.stream().flatMap(LogDirUsage::partitions).toList());
     Map<Integer, KafkaCall<?, List<DescribeLogDirs.Response.Result>>> calls = new TreeMap<>();
-    for (int brokerId : brokerIds) {
-      calls.put(
-          brokerId,
-          KafkaCall.of(request, DescribeLogDirs.Response.class)
-              .map(DescribeLogDirs.Response::results));
-    }
+    brokerIds.forEach(id -> calls.put(id, call.map(DescribeLogDirs.Response::results)));
     return new LogDirUsage(kafka.sendToEach(calls, onFailure));
   }
 
-  private static DescribeLogDirs.Request.DescribableLogDirTopic allPartitions(
-      Metadata.Response.Topic topic) {
-    return new DescribeLogDirs.Request.DescribableLogDirTopic(
-        String.valueOf(topic.name()),
-        topic.partitions().stream().map(Metadata.Response.Partition::partitionIndex).toList());
+  private static Stream<PartitionId> partitions(Metadata.Response.Topic topic) {
+    return topic.partitions().stream()
+        .map(each -> new PartitionId(String.valueOf(topic.name()), each.partitionIndex()));
   }
 
   /** Returns the size of each partition's largest replica. */

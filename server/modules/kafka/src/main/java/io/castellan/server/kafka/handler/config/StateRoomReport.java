@@ -3,8 +3,9 @@ package io.castellan.server.kafka.handler.config;
 import io.castellan.server.config.dynamic.ConfigDescription;
 import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.heap.StateBudget;
-import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import java.util.List;
 
 /**
@@ -18,13 +19,8 @@ public final class StateRoomReport {
 
   /** Returns the call that asks a broker. One that does not know the key has no room. */
   public static KafkaCall<?, Long> ask(int broker) {
-    return BulkConfigRequests.describeBroker(broker, List.of(KEY))
-        .map(
-            response ->
-                response.results().stream()
-                    .flatMap(result -> result.configs().stream())
-                    .mapToLong(entry -> entry.value() == null ? 0 : Long.parseLong(entry.value()))
-                    .sum());
+    return ConfigCalls.describe(ConfigTarget.broker(broker), List.of(KEY))
+        .map(config -> config.value(KEY).map(Long::valueOf).orElse(0L));
   }
 
   static ConfigDescription describe() {

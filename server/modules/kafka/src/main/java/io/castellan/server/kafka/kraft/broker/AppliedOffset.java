@@ -2,9 +2,9 @@ package io.castellan.server.kafka.kraft.broker;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
-import io.castellan.server.health.QuorumView;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.kraft.client.ControllerFinder;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayList;
@@ -63,8 +63,7 @@ final class AppliedOffset {
       task.accept(false);
     } else {
       channel.send(
-          DescribeQuorum.Response.class,
-          (version, versions) -> QuorumView.REQUEST,
+          MetadataCalls.quorum(),
           DescribeQuorum.Response::errorCode,
           0,
           quorum -> {

@@ -5,9 +5,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
-import io.castellan.kafka.protocol.message.CreateTopics;
-import io.castellan.kafka.protocol.message.DeleteTopics;
-import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.metadata.ConfigRecord;
 import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.heap.StateBudget.Scope;
@@ -29,6 +26,14 @@ import io.castellan.server.kafka.store.FeatureStore;
 import io.castellan.server.kafka.store.MetadataStore;
 import io.castellan.server.kafka.store.TokenStore;
 import io.castellan.server.kafka.store.TopicStore;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigEdit;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.ScramCalls;
+import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
+import io.castellan.server.kafkaclient.admin.TopicCreation;
 import io.castellan.server.lane.Lane;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +43,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -48,10 +52,6 @@ import org.jspecify.annotations.Nullable;
  * instead, so the methods that only their handlers call report {@code NOT_CONTROLLER}.
  */
 final class BrokerStore implements MetadataStore {
-  private static final byte TOPIC = 2;
-  private static final byte BROKER = 4;
-  private static final byte SET = 0;
-  private static final byte DELETE = 1;
 
   private final Supplier<MetadataImage> image;
   private final BrokerChannels channels;
@@ -107,62 +107,32 @@ final class BrokerStore implements MetadataStore {
 
   /** Tries to set a key of a broker's config, or to delete it if the value is empty. */
   CompletableFuture<?> setConfig(int broker, String key, String value, long timeoutMs) {
-    var change =
-        new IncrementalAlterConfigs.Request.AlterableConfig(
-            key, value.isEmpty() ? DELETE : SET, value);
+    var call =
+        ConfigCalls.alter(ConfigTarget.broker(broker), List.of(ConfigEdit.setOrDelete(key, value)));
     CompletableFuture<Object> ended = new CompletableFuture<>();
     channels
         .admin()
-        .send(
-            IncrementalAlterConfigs.Response.class,
-            (version, versions) -> alter(BROKER, Integer.toString(broker), List.of(change)),
-            response -> errorOf(response.responses(), result -> result.errorCode()),
-            timeoutMs,
-            ended::complete,
-            ended::complete);
+        .send(call, error -> error.code().code(), timeoutMs, ended::complete, ended::complete);
     return ended;
   }
 
-  private static IncrementalAlterConfigs.Request alter(
-      byte type, String name, List<IncrementalAlterConfigs.Request.AlterableConfig> changes) {
-    return new IncrementalAlterConfigs.Request(
-        List.of(new IncrementalAlterConfigs.Request.AlterConfigsResource(type, name, changes)),
-        false);
-  }
-
-  private <R extends Record> void send(
-      ControllerChannel channel,
-      Record request,
-      Class<R> responseType,
-      ToIntFunction<R> errorCode,
-      Consumer<ErrorCode> done) {
+  private void send(
+      ControllerChannel channel, KafkaCall<?, AdminError> call, Consumer<ErrorCode> done) {
     channel.send(
-        responseType,
-        (version, versions) -> request,
-        errorCode,
+        call,
+        error -> error.code().code(),
         BrokerChannels.TIMEOUT_MS,
-        response ->
-            applied.catchUp(
-                () -> done.accept(ErrorCode.forCode((short) errorCode.applyAsInt(response)))),
+        error -> applied.catchUp(() -> done.accept(error.code())),
         failure -> done.accept(failure.error()));
   }
 
-  /** Returns the operations that turn one config of a topic or a broker into another. */
-  static List<IncrementalAlterConfigs.Request.AlterableConfig> operations(
+  /** Returns the edits that turn one config of a topic or a broker into another. */
+  static List<ConfigEdit> edits(
       ConfigEntity entity, Map<String, String> before, Map<String, String> after) {
     return EntityConfigs.records(entity, before, after).stream()
         .map(ConfigRecord.class::cast)
-        .map(
-            change ->
-                new IncrementalAlterConfigs.Request.AlterableConfig(
-                    change.name(), change.value() == null ? DELETE : SET, change.value()))
+        .map(change -> new ConfigEdit(change.name(), change.value()))
         .toList();
-  }
-
-  private static <T> int errorOf(List<T> results, ToIntFunction<T> errorCode) {
-    return results.isEmpty()
-        ? ErrorCode.UNKNOWN_SERVER_ERROR.code()
-        : errorCode.applyAsInt(results.get(0));
   }
 
   private final class Topics extends ImageTopics {
@@ -214,26 +184,10 @@ final class BrokerStore implements MetadataStore {
         Map<Integer, List<Integer>> replicas,
         Map<String, String> config,
         Consumer<ErrorCode> done) {
-      var creatable =
-          new CreateTopics.Request.CreatableTopic(
-              topic,
-              partitions,
-              (short) replicationFactor,
-              replicas.entrySet().stream()
-                  .map(
-                      e ->
-                          new CreateTopics.Request.CreatableReplicaAssignment(
-                              e.getKey(), e.getValue()))
-                  .toList(),
-              config.entrySet().stream()
-                  .map(e -> new CreateTopics.Request.CreatableTopicConfig(e.getKey(), e.getValue()))
-                  .toList());
-      send(
-          channels.forTopic(topic),
-          new CreateTopics.Request(List.of(creatable), BrokerChannels.TIMEOUT_MS, false),
-          CreateTopics.Response.class,
-          response -> errorOf(response.topics(), result -> result.errorCode()),
-          done);
+      var creation =
+          new TopicCreation(topic, partitions, (short) replicationFactor, replicas, config);
+      var call = TopicAdminCalls.create(List.of(creation), BrokerChannels.TIMEOUT_MS);
+      send(channels.forTopic(topic), call.map(AdminError::first), done);
     }
 
     @Override
@@ -246,12 +200,7 @@ final class BrokerStore implements MetadataStore {
     public void requestDeletion(String topic, Uuid id, Consumer<ErrorCode> done) {
       send(
           channels.forTopic(topic),
-          new DeleteTopics.Request(
-              List.of(new DeleteTopics.Request.DeleteTopicState(null, id)),
-              List.of(),
-              BrokerChannels.TIMEOUT_MS),
-          DeleteTopics.Response.class,
-          response -> errorOf(response.responses(), result -> result.errorCode()),
+          TopicAdminCalls.delete(id, BrokerChannels.TIMEOUT_MS),
           error -> done.accept(error == ErrorCode.UNKNOWN_TOPIC_ID ? ErrorCode.NONE : error));
     }
   }
@@ -280,11 +229,11 @@ final class BrokerStore implements MetadataStore {
         return;
       }
       String name = entity.name();
+      var target =
+          new ConfigTarget(isTopic ? ConfigTarget.Type.TOPIC : ConfigTarget.Type.BROKER, name);
       send(
           isTopic ? channels.forTopic(name) : channels.admin(),
-          alter(isTopic ? TOPIC : BROKER, name, operations(entity, expected.config(), config)),
-          IncrementalAlterConfigs.Response.class,
-          response -> errorOf(response.responses(), result -> result.errorCode()),
+          ConfigCalls.alter(target, edits(entity, expected.config(), config)),
           done);
     }
 
@@ -298,9 +247,7 @@ final class BrokerStore implements MetadataStore {
       // Apache Kafka's controller refuses to change one user twice in a request.
       send(
           channels.admin(),
-          new AlterUserScramCredentials.Request(List.of(), passwords.subList(0, 1)),
-          AlterUserScramCredentials.Response.class,
-          response -> errorOf(response.results(), result -> result.errorCode()),
+          ScramCalls.set(passwords.get(0)),
           error -> {
             if (error == ErrorCode.NONE && passwords.size() > 1) {
               setPasswords(

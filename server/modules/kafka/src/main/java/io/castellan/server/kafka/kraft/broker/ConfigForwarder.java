@@ -18,6 +18,8 @@ import io.castellan.server.kafka.network.KafkaApiHandlerBinding;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +35,7 @@ import java.util.stream.Collectors;
  * the {@linkplain StoredBrokerConfig form to store}, too.
  */
 final class ConfigForwarder {
-  private static final byte BROKER = 4;
+  private static final byte BROKER = ConfigTarget.Type.BROKER.code();
   private static final byte BROKER_LOGGER = 8;
 
   private final EnvelopeForwarder forwarder;
@@ -182,7 +184,8 @@ final class ConfigForwarder {
     literal
         .keySet()
         .removeIf(key -> key.startsWith(StoredBrokerConfig.PREFIX) && stored.containsKey(key));
-    BrokerStore.operations(ConfigEntity.broker(valid.resourceName()), literal, stored)
+    ConfigCalls.operations(
+            BrokerStore.edits(ConfigEntity.broker(valid.resourceName()), literal, stored))
         .forEach(operation -> operations.put(operation.name(), operation));
     return new IncrementalAlterConfigs.Request.AlterConfigsResource(
         BROKER, valid.resourceName(), List.copyOf(operations.values()));

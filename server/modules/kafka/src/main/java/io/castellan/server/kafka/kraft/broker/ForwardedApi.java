@@ -29,6 +29,7 @@ import io.castellan.kafka.protocol.message.UpdateFeatures;
 import io.castellan.kafka.protocol.schema.Api;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
@@ -48,7 +49,7 @@ public record ForwardedApi<Q extends Record, R extends Record>(
     Class<R> responseType,
     Failure<Q, R> failure,
     BiFunction<Q, ClusterImage, Stream<String>> topics) {
-  private static final byte TOPIC = 2;
+  private static final byte TOPIC = ConfigTarget.Type.TOPIC.code();
 
   /** Builds an error response. */
   interface Failure<Q, R> {

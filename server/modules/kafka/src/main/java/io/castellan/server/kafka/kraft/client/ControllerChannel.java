@@ -11,6 +11,7 @@ import io.castellan.server.kafkaclient.BrokerApiVersions;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Lane;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -110,6 +111,27 @@ public final class ControllerChannel implements AutoCloseable {
                     onResponse,
                     onFailure)
                 .attempt());
+  }
+
+  /** Sends an admin call in the same way. */
+  public <R extends Record, T> void send(
+      KafkaCall<R, T> call,
+      ToIntFunction<T> errorCode,
+      long timeoutMs,
+      Consumer<T> onResult,
+      Consumer<Failure> onFailure) {
+    send(
+        call.responseType(),
+        (version, accepted) -> {
+          if (version < call.minVersion() || version > call.maxVersion()) {
+            throw new IllegalArgumentException("Cannot send " + call.api() + " v" + version);
+          }
+          return call.request().apply(version);
+        },
+        response -> errorCode.applyAsInt(call.convert().apply(response)),
+        timeoutMs,
+        response -> onResult.accept(call.convert().apply(response)),
+        onFailure);
   }
 
   /** Sends what is waiting to a new leader at once, and what is in flight to an old one again. */

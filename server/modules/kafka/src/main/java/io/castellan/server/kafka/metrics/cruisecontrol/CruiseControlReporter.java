@@ -10,6 +10,7 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -91,20 +92,20 @@ public final class CruiseControlReporter implements AutoCloseable {
             MetricsTopic.TIMEOUT_MS,
             MetricsTopic.TIMEOUT_MS,
             MAX_RESPONSE_BYTES);
-    this.topic =
-        new MetricsTopic(
-            settings,
-            settings.servers().isEmpty()
-                ? List.of(new HostPort(host, firstListener.getPort()))
-                : settings.servers(),
-            broker ->
-                new BrokerClient(
-                    transport.eventLoops().next(),
-                    transport,
-                    codecs,
-                    broker.host(),
-                    broker.port(),
-                    client));
+    List<HostPort> servers =
+        settings.servers().isEmpty()
+            ? List.of(new HostPort(host, firstListener.getPort()))
+            : settings.servers();
+    ClusterClient.Connector connector =
+        (broker, id) ->
+            new BrokerClient(
+                transport.eventLoops().next(),
+                transport,
+                codecs,
+                broker.host(),
+                broker.port(),
+                client);
+    this.topic = new MetricsTopic(settings, new ClusterClient(() -> servers, connector));
   }
 
   /** Finds the errors in the config that show without contacting a server. */
@@ -165,11 +166,11 @@ public final class CruiseControlReporter implements AutoCloseable {
       topic.create(creation);
       created = true;
       creationFailures = 0;
-    } catch (IOException | InterruptedException | RuntimeException e) {
+    } catch (RuntimeException e) {
       creationFailures++;
       if (!closed) {
         log.warn(
-            "Cannot create or update Cruise Control's metrics topic: {}. Check {}topic.* topic={}"
+            "Cannot create or update Cruise Control's metrics topic. {} Check {}topic.* topic={}"
                 + " failures={}",
             e.getMessage(),
             CruiseControlSettings.PREFIX,
@@ -192,12 +193,12 @@ public final class CruiseControlReporter implements AutoCloseable {
     try {
       topic.write(unsent, leavesCreationToBroker());
       failures = 0;
-    } catch (IOException | InterruptedException | RuntimeException e) {
+    } catch (RuntimeException e) {
       retry = lane.schedule(BACKOFF.delayMs(++failures), this::write);
       if (failures >= FAILURES_BEFORE_WARNING && !warned && !closed) {
         warned = true;
         log.warn(
-            "Cannot report metrics to Cruise Control; retrying: {}. Check that the topic exists,"
+            "Cannot report metrics to Cruise Control; retrying. {} Check that the topic exists,"
                 + " and the address and login in {}* topic={}",
             e.getMessage(),
             CruiseControlSettings.CLIENT_PREFIX,

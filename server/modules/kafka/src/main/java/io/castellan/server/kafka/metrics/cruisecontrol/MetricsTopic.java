@@ -1,95 +1,77 @@
 package io.castellan.server.kafka.metrics.cruisecontrol;
 
-import static io.castellan.server.kafkaclient.BlockingKafkaClient.await;
-
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.CreatePartitions;
-import io.castellan.kafka.protocol.message.CreateTopics;
-import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.config.CruiseControlSettings;
-import io.castellan.server.config.HostPort;
-import io.castellan.server.kafkaclient.KafkaCall;
-import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KeyPartitioner;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigEdit;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
+import io.castellan.server.kafkaclient.admin.TopicCreation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Creates and writes Cruise Control's metrics topic as a client, with the reporter's own login. Its
- * calls block. Owned by one thread, but any may close it.
+ * calls block, and throw {@link ClusterException}. Owned by one thread, but any may close it.
  */
 final class MetricsTopic implements AutoCloseable {
   static final int TIMEOUT_MS = 10_000;
 
   private static final Logger log = LoggerFactory.getLogger(MetricsTopic.class);
-  private static final byte TOPIC_RESOURCE = 2;
-  private static final byte SET = 0;
   private static final int RECORD_OVERHEAD_BYTES = 12;
+
+  /** The failures that took time, and that a leader's other partitions would repeat. */
+  private static final Set<ErrorCode> SILENCE =
+      Set.of(
+          ErrorCode.NETWORK_EXCEPTION,
+          ErrorCode.REQUEST_TIMED_OUT,
+          ErrorCode.SASL_AUTHENTICATION_FAILED);
 
   private final CruiseControlSettings settings;
   private final String name;
-  private final List<HostPort> servers;
-  private final Function<HostPort, KafkaSender> connect;
-
-  /** Whom to ask for metadata, in order: the last to respond, the bootstrap servers, the others. */
-  private List<HostPort> known;
-
+  private final ClusterClient cluster;
   private boolean missing;
 
-  // Guarded by this object's lock.
-  private final Map<HostPort, KafkaSender> connections = new HashMap<>();
-  private boolean closed;
-
-  /** An error that a broker returned without making the caller wait. */
-  private static final class TopicRefusal extends IOException {
-    private static final long serialVersionUID = 1L;
-
-    TopicRefusal(String message) {
-      super(message);
-    }
-  }
-
-  MetricsTopic(
-      CruiseControlSettings settings,
-      List<HostPort> servers,
-      Function<HostPort, KafkaSender> connect) {
+  MetricsTopic(CruiseControlSettings settings, ClusterClient cluster) {
     this.settings = settings;
     this.name = settings.topic();
-    this.servers = servers;
-    this.connect = connect;
-    this.known = servers;
+    this.cluster = cluster;
   }
 
   /** Creates the topic, or gives an existing one the retention and the partitions. */
-  void create(CruiseControlSettings.Creation wanted) throws IOException, InterruptedException {
-    Metadata.Response cluster = metadata(false);
-    HostPort controller = addressOf(cluster, cluster.controllerId());
+  void create(CruiseControlSettings.Creation wanted) {
     Map<String, String> configs = new TreeMap<>();
     configs.put("retention.ms", Long.toString(wanted.retentionMs()));
     configs.put("cleanup.policy", "delete");
-    int partitions = cluster.topics().get(0).partitions().size();
+    int partitions = describe(false).partitions().size();
     if (partitions > 0) {
-      alter(controller, configs);
+      List<ConfigEdit> edits = new ArrayList<>();
+      configs.forEach((key, value) -> edits.add(new ConfigEdit(key, value)));
+      cluster
+          .sendToController(ConfigCalls.alter(ConfigTarget.topic(name), edits))
+          .check("change its config");
       if (partitions < wanted.partitions()) {
-        grow(controller, wanted.partitions());
+        cluster
+            .sendToController(TopicAdminCalls.grow(name, wanted.partitions(), TIMEOUT_MS / 2))
+            .ignoring(ErrorCode.INVALID_PARTITIONS) // Another broker's reporter was first.
+            .check("add partitions");
       }
       return;
     }
@@ -97,49 +79,16 @@ final class MetricsTopic implements AutoCloseable {
       configs.put("min.insync.replicas", Integer.toString(wanted.minIsr()));
     }
     if (wanted.replicas() > 0 && wanted.minIsr() > wanted.replicas()) {
-      throw new IOException("its min.insync.replicas exceeds its replication.factor");
+      throw new ClusterException(
+          ErrorCode.INVALID_CONFIG, "Its min.insync.replicas exceeds its replication.factor.");
     }
-    var topic =
-        new CreateTopics.Request.CreatableTopic(
-            name,
-            wanted.partitions(),
-            wanted.replicas(),
-            List.of(),
-            configs.entrySet().stream()
-                .map(e -> new CreateTopics.Request.CreatableTopicConfig(e.getKey(), e.getValue()))
-                .toList());
-    var request = new CreateTopics.Request(List.of(topic), TIMEOUT_MS / 2, false);
-    var result = send(controller, KafkaCall.of(request, CreateTopics.Response.class)).topics();
-    if (result.get(0).errorCode() != ErrorCode.TOPIC_ALREADY_EXISTS.code()) {
-      check(result.get(0).errorCode(), result.get(0).errorMessage());
+    var topic = new TopicCreation(name, wanted.partitions(), wanted.replicas(), configs);
+    AdminError error =
+        AdminError.first(
+            cluster.sendToController(TopicAdminCalls.create(List.of(topic), TIMEOUT_MS / 2)));
+    if (!error.is(ErrorCode.TOPIC_ALREADY_EXISTS)) {
+      error.check("create it");
       log.info("Created Cruise Control's metrics topic topic={}", name);
-    }
-  }
-
-  private void alter(HostPort controller, Map<String, String> configs)
-      throws IOException, InterruptedException {
-    var resource =
-        new IncrementalAlterConfigs.Request.AlterConfigsResource(
-            TOPIC_RESOURCE,
-            name,
-            configs.entrySet().stream()
-                .map(
-                    e ->
-                        new IncrementalAlterConfigs.Request.AlterableConfig(
-                            e.getKey(), SET, e.getValue()))
-                .toList());
-    var request = new IncrementalAlterConfigs.Request(List.of(resource), false);
-    var response = send(controller, KafkaCall.of(request, IncrementalAlterConfigs.Response.class));
-    check(response.responses().get(0).errorCode(), response.responses().get(0).errorMessage());
-  }
-
-  private void grow(HostPort controller, int partitions) throws IOException, InterruptedException {
-    var topic = new CreatePartitions.Request.Topic(name, partitions, null);
-    var request = new CreatePartitions.Request(List.of(topic), TIMEOUT_MS / 2, false);
-    var result = send(controller, KafkaCall.of(request, CreatePartitions.Response.class)).results();
-    // With this error, another broker's reporter was first.
-    if (result.get(0).errorCode() != ErrorCode.INVALID_PARTITIONS.code()) {
-      check(result.get(0).errorCode(), result.get(0).errorMessage());
     }
   }
 
@@ -150,30 +99,28 @@ final class MetricsTopic implements AutoCloseable {
    * @param unsent the metrics; those that were written are removed
    * @param mayCreate whether a missing topic is left to {@code auto.create.topics.enable}
    */
-  void write(List<RawMetric> unsent, boolean mayCreate) throws IOException, InterruptedException {
-    Metadata.Response cluster = metadata(mayCreate);
-    Metadata.Response.Topic topic = cluster.topics().get(0);
+  void write(List<RawMetric> unsent, boolean mayCreate) {
+    Metadata.Response.Topic topic = describe(mayCreate);
     missing = topic.errorCode() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code();
-    check(topic.errorCode(), null);
+    ClusterException.check(topic.errorCode(), null, "describe the topic");
     Map<Integer, List<RawMetric>> byPartition = new HashMap<>();
     for (RawMetric metric : unsent) {
       int partition = KeyPartitioner.partitionOf(metric.key(), topic.partitions().size());
       byPartition.computeIfAbsent(partition, key -> new ArrayList<>()).add(metric);
     }
     unsent.clear();
-    IOException failure = null;
+    ClusterException failure = null;
     Set<Integer> silentLeaders = new HashSet<>();
     for (Metadata.Response.Partition partition : topic.partitions()) {
       List<RawMetric> rest = byPartition.getOrDefault(partition.partitionIndex(), List.of());
       try {
         // Each partition of a leader that does not respond would wait for the timeout.
         while (!rest.isEmpty() && !silentLeaders.contains(partition.leaderId())) {
-          HostPort leader = addressOf(cluster, partition.leaderId());
-          rest = rest.subList(writeBatch(leader, partition.partitionIndex(), rest), rest.size());
+          rest = rest.subList(writeBatch(partition, rest), rest.size());
         }
-      } catch (IOException e) {
+      } catch (ClusterException e) {
         failure = e;
-        if (!(e instanceof TopicRefusal)) {
+        if (SILENCE.contains(e.error())) {
           silentLeaders.add(partition.leaderId());
         }
       }
@@ -190,8 +137,11 @@ final class MetricsTopic implements AutoCloseable {
   }
 
   /** Writes the first metrics that fit into a batch, and returns their number. */
-  private int writeBatch(HostPort leader, int partition, List<RawMetric> metrics)
-      throws IOException, InterruptedException {
+  private int writeBatch(Metadata.Response.Partition partition, List<RawMetric> metrics) {
+    int index = partition.partitionIndex();
+    if (partition.leaderId() < 0) {
+      throw ClusterException.unavailable("Partition " + index + " has no leader.");
+    }
     ByteBuf batch = Unpooled.buffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(batch).compression(settings.compression());
     int count = 0;
@@ -204,76 +154,22 @@ final class MetricsTopic implements AutoCloseable {
       bytes += key.length + value.length + RECORD_OVERHEAD_BYTES;
     } while (count < metrics.size() && bytes < settings.batchBytes());
     builder.finish();
-    var result = send(leader, TopicCalls.produce(name, partition, batch, TIMEOUT_MS / 2));
-    check(result.errorCode(), result.errorMessage());
+    var result =
+        cluster.send(partition.leaderId(), TopicCalls.produce(name, index, batch, TIMEOUT_MS / 2));
+    ClusterException.check(result.errorCode(), result.errorMessage(), "write partition " + index);
     return count;
   }
 
-  private Metadata.Response metadata(boolean mayCreate) throws IOException, InterruptedException {
-    var topics = List.of(new Metadata.Request.Topic(Uuid.ZERO, name));
-    var request = new Metadata.Request(topics, mayCreate, false, false);
-    for (int next = 1; ; next++) {
-      HostPort server = known.get(next - 1);
-      try {
-        Metadata.Response cluster =
-            send(server, KafkaCall.of(request, Metadata.Response.class).since(4));
-        remember(server, cluster);
-        return cluster;
-      } catch (IOException e) {
-        if (next == known.size()) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  private static HostPort addressOf(Metadata.Response cluster, int brokerId) throws IOException {
-    return cluster.brokers().stream()
-        .filter(broker -> broker.nodeId() == brokerId)
-        .map(broker -> new HostPort(broker.host(), broker.port()))
-        .findFirst()
-        .orElseThrow(() -> new IOException("a partition's leader or the controller is not known"));
-  }
-
-  private <T> T send(HostPort broker, KafkaCall<?, T> call)
-      throws IOException, InterruptedException {
-    return await(connectionTo(broker).send(call));
-  }
-
-  private synchronized KafkaSender connectionTo(HostPort broker) throws IOException {
-    if (closed) {
-      throw new IOException("the broker is shutting down");
-    }
-    return connections.computeIfAbsent(broker, connect);
-  }
-
-  /** Learns the brokers, and closes the connections to those that have left. */
-  private synchronized void remember(HostPort responder, Metadata.Response cluster) {
-    Set<HostPort> all = new LinkedHashSet<>(List.of(responder));
-    all.addAll(servers);
-    cluster.brokers().forEach(broker -> all.add(new HostPort(broker.host(), broker.port())));
-    known = List.copyOf(all);
-    for (HostPort address : List.copyOf(connections.keySet())) {
-      if (!all.contains(address)) {
-        connections.remove(address).close();
-      }
-    }
-  }
-
-  private static void check(short code, @Nullable String message) throws IOException {
-    if (code != ErrorCode.NONE.code()) {
-      String text =
-          (ErrorCode.forCode(code) + " " + Objects.requireNonNullElse(message, "")).strip();
-      throw code == ErrorCode.REQUEST_TIMED_OUT.code()
-          ? new IOException(text)
-          : new TopicRefusal(text);
-    }
+  private Metadata.Response.Topic describe(boolean mayCreate) {
+    Metadata.Response.Topic topic = cluster.metadata(List.of(name)).topics().get(0);
+    return mayCreate && topic.partitions().isEmpty()
+        ? cluster.sendToAnyBroker(MetadataCalls.topics(List.of(name), true)).topics().get(0)
+        : topic;
   }
 
   /** Fails the call in flight, and all later ones. */
   @Override
-  public synchronized void close() {
-    closed = true;
-    connections.values().forEach(KafkaSender::close);
+  public void close() {
+    cluster.close();
   }
 }

@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.TopicCalls;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -67,13 +67,7 @@ final class LiveTopics {
   /** Null stands for all topics, but silently omits those that ACLs hide. */
   private static Metadata.Response describe(BlockingKafkaClient client, @Nullable Set<String> names)
       throws IOException, InterruptedException {
-    var wanted =
-        names == null
-            ? null
-            : names.stream().map(name -> new Metadata.Request.Topic(Uuid.ZERO, name)).toList();
-    return client.send(
-        KafkaCall.of(new Metadata.Request(wanted, false, false, false), Metadata.Response.class)
-            .since(METADATA_WITH_IDS));
+    return client.send(MetadataCalls.topics(names, false).since(METADATA_WITH_IDS));
   }
 
   private void add(Metadata.Response.Topic topic) throws IOException {

@@ -11,9 +11,10 @@ import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.CruiseControlSettings;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -41,8 +42,9 @@ class MetricsTopicTest {
               Compression.NONE,
               100_000,
               false),
-          List.of(new HostPort("broker", 1)),
-          address -> new ScriptedMetricsBroker(address.port()));
+          new ClusterClient(
+              () -> List.of(new HostPort("broker", 1)),
+              (address, id) -> new ScriptedMetricsBroker(address.port())));
 
   @Test
   void brokersOfTheLastResponseStandInForABootstrapServerThatIsDown() throws Exception {
@@ -58,14 +60,14 @@ class MetricsTopicTest {
   @Test
   void refusedPartitionDoesNotHoldBackItsLeadersOthers() {
     firstPartitionError = ErrorCode.NOT_ENOUGH_REPLICAS;
-    assertThrows(IOException.class, this::write);
+    assertThrows(ClusterException.class, this::write);
     assertEquals(List.of(1), written);
   }
 
   @Test
   void silentLeaderIsTriedOnce() {
     down.add(2);
-    assertThrows(IOException.class, this::write);
+    assertThrows(ClusterException.class, this::write);
     assertEquals(List.of(1, 2), called);
   }
 
@@ -86,7 +88,7 @@ class MetricsTopicTest {
     public <T> CompletableFuture<T> send(KafkaCall<?, T> call) {
       called.add(id);
       return down.contains(id)
-          ? CompletableFuture.failedFuture(new IOException("down"))
+          ? CompletableFuture.failedFuture(ClusterException.unavailable("down"))
           : CompletableFuture.completedFuture(respond(call));
     }
 
