@@ -1,8 +1,8 @@
 <%-- Both tiers of the partitions of a tiered topic. --%>
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
-@import io.castellan.server.console.topics.TopicDetails
+@import io.castellan.server.ops.topics.DescribedTopic
 @import java.util.List
-@param List<TopicDetails.PartitionDetails> partitions
+@param List<DescribedTopic.PartitionDetails> partitions
 <section class="card">
   <div class="toolbar"><h2>Tiered storage</h2></div>
   <div class="table-scroll" tabindex="0">

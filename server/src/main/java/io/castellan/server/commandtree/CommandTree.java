@@ -4,6 +4,7 @@ import io.castellan.server.amqp.importer.ImportOptions;
 import io.castellan.server.balance.BalanceOptions;
 import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
+import io.castellan.server.command.TopicCommand;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.backup.BackupTool;
 import io.castellan.server.copy.backup.RestoreTool;
@@ -26,6 +27,7 @@ public final class CommandTree {
   private static Object create(String name) {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     // Topics, groups and access
+    commands.put("topic", TopicCommand::new);
 
     // Records and schemas
 

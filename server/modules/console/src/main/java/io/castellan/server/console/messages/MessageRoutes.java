@@ -1,12 +1,12 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.schemas.RegistryAccess;
-import io.castellan.server.console.topics.TopicGuard;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.records.RecordDecoder;
+import io.castellan.server.ops.topics.TopicGuard;
 import java.util.Locale;
 
 /** The pages and API endpoints for browsing, searching, producing and exporting records. */
@@ -84,10 +84,10 @@ public final class MessageRoutes {
             MESSAGES,
             "Produce a record",
             RecordProducer.NewMessage.class,
-            guard.protect(
-                "produce to",
-                RecordProducer.NewMessage::topic,
-                (session, input) -> RecordProducer.produce(session, registry, input)))
+            (session, input) -> {
+              guard.check(session.kafka(), input.topic(), "produce to");
+              return RecordProducer.produce(session, registry, input);
+            })
         .describedAs(
             input ->
                 "Produce a "
@@ -107,10 +107,10 @@ public final class MessageRoutes {
             MESSAGES + "/{partition}/{offset}/copy",
             "Produce a record again, to its own topic or another",
             RecordProducer.Copy.class,
-            guard.protect(
-                "produce to",
-                RecordProducer.Copy::target,
-                (session, input) -> RecordProducer.copy(reader, session, input)))
+            (session, input) -> {
+              guard.check(session.kafka(), input.target(), "produce to");
+              return RecordProducer.copy(reader, session, input);
+            })
         .describedAs(
             input ->
                 "Copy offset %d of %s-%d to topic %s"

@@ -1,25 +1,17 @@
 package io.castellan.server.console.topics;
 
-import static io.castellan.server.kafkaclient.ClusterClient.ADMIN_TIMEOUT_MS;
-
-import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.CreatePartitions;
-import io.castellan.kafka.protocol.message.CreateTopics;
-import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.ConfigUnits;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
-import java.util.ArrayList;
-import java.util.List;
+import io.castellan.server.ops.client.ChangeBarrier;
+import io.castellan.server.ops.topics.RecordDeletion;
+import io.castellan.server.ops.topics.TopicGuard;
+import io.castellan.server.ops.topics.TopicOperations;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Creates and deletes topics, and adds partitions to them. */
 final class TopicAdminActions {
-  private static final int BROKER_DEFAULT = -1;
 
   private TopicAdminActions() {}
 
@@ -42,74 +34,31 @@ final class TopicAdminActions {
       String topic, @OpenApiDescription("The new total number of partitions") int count) {}
 
   static String create(UserSession session, NewTopic input) {
-    List<CreateTopics.Request.CreatableTopicConfig> configs = new ArrayList<>();
-    input
-        .configs()
-        .forEach(
-            (key, value) ->
-                configs.add(
-                    new CreateTopics.Request.CreatableTopicConfig(
-                        key, ConfigUnits.toPlain(key, value))));
-    CreateTopics.Request.CreatableTopic topic =
-        new CreateTopics.Request.CreatableTopic(
-            input.name(),
-            input.partitions() == null ? BROKER_DEFAULT : input.partitions(),
-            input.replicationFactor() == null ? BROKER_DEFAULT : input.replicationFactor(),
-            List.of(),
-            configs);
-    CreateTopics.Request request =
-        new CreateTopics.Request(List.of(topic), ADMIN_TIMEOUT_MS, false);
-    CreateTopics.Response.CreatableTopicResult result =
-        session
-            .kafka()
-            .sendToController(KafkaCall.of(request, CreateTopics.Response.class))
-            .topics()
-            .get(0);
-    KafkaErrorTranslator.check(
-        result.errorCode(), result.errorMessage(), "create topic " + input.name());
-    session.kafka().awaitMetadata(input.name(), created -> created.errorCode() == 0);
+    topics(session)
+        .create(input.name(), input.partitions(), input.replicationFactor(), input.configs());
     return "Created topic " + input.name() + ".";
   }
 
   static String delete(UserSession session, TopicRoutes.TopicName input, TopicGuard guard) {
-    String alsoLost = guard.alsoLost(session, input.topic());
-    // DeleteTopics v6 replaced the list of topic names with a list of topic names or ids.
-    KafkaCall<?, DeleteTopics.Response> call =
-        KafkaCall.byVersion(
-            version ->
-                new DeleteTopics.Request(
-                    version >= 6
-                        ? List.of(
-                            new DeleteTopics.Request.DeleteTopicState(input.topic(), Uuid.ZERO))
-                        : List.of(),
-                    List.of(input.topic()),
-                    ADMIN_TIMEOUT_MS),
-            DeleteTopics.Response.class);
-    DeleteTopics.Response.DeletableTopicResult result =
-        session.kafka().sendToController(call).responses().get(0);
-    KafkaErrorTranslator.check(
-        result.errorCode(), result.errorMessage(), "delete topic " + input.topic());
-    session.kafka().awaitMetadata(input.topic(), deleted -> deleted.partitions().isEmpty());
+    guard.check(session.kafka(), input.topic(), "delete");
+    String alsoLost = guard.alsoLost(session.kafka(), input.topic());
+    topics(session).delete(input.topic());
     return "Deleted topic " + input.topic() + "." + alsoLost;
   }
 
-  static String addPartitions(UserSession session, PartitionCount input) {
-    CreatePartitions.Request request =
-        new CreatePartitions.Request(
-            List.of(new CreatePartitions.Request.Topic(input.topic(), input.count(), null)),
-            ADMIN_TIMEOUT_MS,
-            false);
-    CreatePartitions.Response.TopicResult result =
-        session
-            .kafka()
-            .sendToController(KafkaCall.of(request, CreatePartitions.Response.class))
-            .results()
-            .get(0);
-    KafkaErrorTranslator.check(
-        result.errorCode(), result.errorMessage(), "add partitions to topic " + input.topic());
-    session
-        .kafka()
-        .awaitMetadata(input.topic(), grown -> grown.partitions().size() >= input.count());
+  static String empty(UserSession session, RecordDeletion input, TopicGuard guard) {
+    guard.check(session.kafka(), input.topic(), "empty");
+    input.run(session.kafka());
+    return "Emptied " + input.subject() + ".";
+  }
+
+  static String addPartitions(UserSession session, PartitionCount input, TopicGuard guard) {
+    guard.check(session.kafka(), input.topic(), "add partitions to");
+    topics(session).grow(input.topic(), input.count());
     return "Topic " + input.topic() + " now has " + input.count() + " partitions.";
+  }
+
+  private static TopicOperations topics(UserSession session) {
+    return new TopicOperations(session.kafka(), ChangeBarrier.BRIEF);
   }
 }

@@ -3,6 +3,7 @@ package io.castellan.server.console.topics;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.ops.client.ConfigResource;
 import io.castellan.server.ops.client.ConfigUnits;
+import io.castellan.server.ops.topics.TopicGuard;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
   }
 
   static String set(UserSession session, Change input, TopicGuard guard) {
-    guard.checkConfig(session, input.topic(), input.key());
+    guard.checkConfig(session.kafka(), input.topic(), input.key());
     ConfigResource.topic(input.topic()).alter(session.kafka(), input.key(), input.valueOrEmpty());
     String plain = ConfigUnits.toPlain(input.key(), input.valueOrEmpty());
     return "Set "
@@ -48,24 +49,8 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
   }
 
   static String reset(UserSession session, Key input, TopicGuard guard) {
-    guard.checkConfig(session, input.topic(), input.key());
+    guard.checkConfig(session.kafka(), input.topic(), input.key());
     ConfigResource.topic(input.topic()).alter(session.kafka(), input.key(), null);
     return "Reset " + input.key() + " to its default.";
-  }
-
-  /**
-   * Returns a warning if changing this topic config key can cause record loss, and otherwise null.
-   */
-  static @Nullable String consequencesOfChanging(String key) {
-    return switch (key) {
-      case "retention.ms", "retention.bytes" ->
-          "If this lowers the retention, the brokers delete the records beyond it.";
-      case "cleanup.policy" -> "The brokers may delete records that the current policy keeps.";
-      case "remote.storage.enable" ->
-          "If this turns tiered storage off, the brokers delete the records in remote storage.";
-      case "unclean.leader.election.enable" ->
-          "An unclean leader election can lose acknowledged records.";
-      default -> null;
-    };
   }
 }

@@ -11,7 +11,7 @@ import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.LogDirUsage;
 import io.castellan.server.ops.client.PartitionHealth;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
-import io.castellan.server.ops.topics.InternalTopics;
+import io.castellan.server.ops.topics.ListedTopic;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -90,18 +90,17 @@ public record TopicListPage(ListPage<TopicSummary> topics, List<String> warnings
     Map<String, Long> records = recordCounts(kafka, page.items(), warnings);
     return new TopicListPage(
         page.map(
-            topic ->
-                new TopicSummary(
-                    name(topic),
-                    topic.isInternal() || InternalTopics.contains(servers, name(topic)),
-                    topic.partitions().size(),
-                    topic.partitions().stream()
-                        .mapToInt(p -> p.replicaNodes().size())
-                        .min()
-                        .orElse(0),
-                    PartitionHealth.of(topic),
-                    records.get(name(topic)),
-                    sizes.get(name(topic)))),
+            each -> {
+              ListedTopic topic = ListedTopic.of(each, servers);
+              return new TopicSummary(
+                  topic.name(),
+                  topic.internal(),
+                  topic.partitions(),
+                  topic.replicationFactor(),
+                  topic.health(),
+                  records.get(topic.name()),
+                  sizes.get(topic.name()));
+            }),
         List.copyOf(warnings));
   }
 

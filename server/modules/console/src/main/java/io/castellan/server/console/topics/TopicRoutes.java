@@ -4,6 +4,10 @@ import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.topics.ConfigRisks;
+import io.castellan.server.ops.topics.RecordDeletion;
+import io.castellan.server.ops.topics.TopicAlteration;
+import io.castellan.server.ops.topics.TopicGuard;
 import java.util.List;
 
 /** The pages and API endpoints for topics. */
@@ -71,13 +75,10 @@ public final class TopicRoutes {
             "/topics/{topic}",
             "Delete a topic",
             TopicName.class,
-            guard.protect(
-                "delete",
-                TopicName::topic,
-                (session, input) -> TopicAdminActions.delete(session, input, guard)))
+            (session, input) -> TopicAdminActions.delete(session, input, guard))
         .describedAs(input -> "Delete topic " + input.topic())
         .confirm(input -> "All its records are deleted from every broker. This cannot be undone.")
-        .withDetails((session, input) -> guard.alsoLost(session, input.topic()))
+        .withDetails((session, input) -> guard.alsoLost(session.kafka(), input.topic()))
         .thenShow(input -> "/topics");
     routes
         .action(
@@ -85,12 +86,12 @@ public final class TopicRoutes {
             "/topics/{topic}/records",
             "Delete all records of a topic or of one partition",
             RecordDeletion.class,
-            guard.protect("empty", RecordDeletion::topic, RecordDeletion::run))
+            (session, input) -> TopicAdminActions.empty(session, input, guard))
         .describedAs(input -> "Empty " + input.subject())
         .confirm(
             input ->
                 "All its records are deleted, also those that no consumer has read. This cannot be undone. The config stays, and new records continue at the next offset.")
-        .withDetails((session, input) -> guard.alsoLost(session, input.topic()))
+        .withDetails((session, input) -> guard.alsoLost(session.kafka(), input.topic()))
         .thenShow(input -> UrlBuilder.path("topics", input.topic()));
     routes
         .action(
@@ -98,16 +99,10 @@ public final class TopicRoutes {
             "/topics/{topic}/partitions",
             "Increase a topic's number of partitions",
             TopicAdminActions.PartitionCount.class,
-            guard.protect(
-                "add partitions to",
-                TopicAdminActions.PartitionCount::topic,
-                TopicAdminActions::addPartitions))
+            (session, input) -> TopicAdminActions.addPartitions(session, input, guard))
         .describedAs(
             input -> "Increase topic " + input.topic() + " to " + input.count() + " partitions")
-        .confirm(
-            input ->
-                "New records with an existing key may go to a different partition than before."
-                    + " Partitions cannot be removed again.")
+        .confirm(input -> TopicAlteration.PARTITIONS_RISK)
         .thenShow(input -> UrlBuilder.path("topics", input.topic()));
     routes
         .action(
@@ -119,8 +114,8 @@ public final class TopicRoutes {
         .describedAs(
             input ->
                 "Set " + input.key() + " of topic " + input.topic() + " to " + input.valueOrEmpty())
-        .confirm(input -> TopicConfigs.consequencesOfChanging(input.key()))
-        .withDetails((session, input) -> guard.alsoLost(session, input.topic()))
+        .confirm(input -> ConfigRisks.of(input.key()))
+        .withDetails((session, input) -> guard.alsoLost(session.kafka(), input.topic()))
         .thenShow(input -> UrlBuilder.path("topics", input.topic(), "configs"));
     routes
         .action(
@@ -130,8 +125,8 @@ public final class TopicRoutes {
             TopicConfigs.Key.class,
             (session, input) -> TopicConfigs.reset(session, input, guard))
         .describedAs(input -> "Reset " + input.key() + " of topic " + input.topic())
-        .confirm(input -> TopicConfigs.consequencesOfChanging(input.key()))
-        .withDetails((session, input) -> guard.alsoLost(session, input.topic()))
+        .confirm(input -> ConfigRisks.of(input.key()))
+        .withDetails((session, input) -> guard.alsoLost(session.kafka(), input.topic()))
         .thenShow(input -> UrlBuilder.path("topics", input.topic(), "configs"));
   }
 }

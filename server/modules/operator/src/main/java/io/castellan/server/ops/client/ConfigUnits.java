@@ -129,7 +129,7 @@ public final class ConfigUnits {
   }
 
   /** Returns a broker's value for people to read, or null if the number itself is as clear. */
-  static @Nullable String toReadable(String key, @Nullable String value) {
+  public static @Nullable String toReadable(String key, @Nullable String value) {
     if (value == null || example(key) == null) {
       return null;
     } else if (value.equals(Long.toString(Long.MAX_VALUE))

@@ -1,4 +1,4 @@
-package io.castellan.server.console.topics;
+package io.castellan.server.ops.topics;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.PartitionId;

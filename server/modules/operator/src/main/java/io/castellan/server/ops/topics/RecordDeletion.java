@@ -1,11 +1,10 @@
-package io.castellan.server.console.topics;
+package io.castellan.server.ops.topics;
 
-import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.DeleteRecords;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
@@ -18,7 +17,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** A request to empty a topic or one partition, by moving the start offsets to the end. */
-record RecordDeletion(
+public record RecordDeletion(
     String topic,
     @OpenApiDescription("The default is every partition") @Nullable Integer partition) {
   private static final long HIGH_WATERMARK = -1;
@@ -26,37 +25,32 @@ record RecordDeletion(
   /** A leader waits this long for its followers, and so do the requests behind it. */
   private static final int TIMEOUT_MS = 5_000;
 
-  String subject() {
+  public String subject() {
     return (partition == null ? "" : "partition " + partition + " of ") + "topic " + topic;
   }
 
-  static String run(UserSession session, RecordDeletion input) {
-    KafkaClusterClient kafka = session.kafka();
+  public void run(KafkaClusterClient kafka) {
     List<String> failures = new ArrayList<>();
-    List<DeleteRecords.Response.PartitionResult> results =
-        kafka.sendToEach(input.callsByLeader(kafka), failures::add).values().stream()
-            .flatMap(response -> response.topics().stream())
-            .flatMap(topic -> topic.partitions().stream())
-            .toList();
-    long emptied = results.stream().filter(result -> result.errorCode() == 0).count();
+    Map<PartitionId, AdminError> results = new TreeMap<>();
+    kafka.sendToEach(callsByLeader(kafka), failures::add).values().forEach(results::putAll);
+    long emptied = results.values().stream().filter(result -> !result.failed()).count();
     String inPart =
         emptied == 0
             ? ""
             : " Emptied " + NumberAndTimeFormatter.count(emptied, "other partition") + ".";
     try {
-      results.forEach(input::check);
+      results.forEach(RecordDeletion::check);
     } catch (OperationException e) {
       throw new OperationException(e.status(), e.getMessage() + inPart);
     }
     if (!failures.isEmpty()) {
       throw OperationException.unavailable(failures.get(0) + inPart);
     }
-    return "Emptied " + input.subject() + ".";
   }
 
-  private Map<Integer, KafkaCall<?, DeleteRecords.Response>> callsByLeader(
+  private Map<Integer, KafkaCall<?, Map<PartitionId, AdminError>>> callsByLeader(
       KafkaClusterClient kafka) {
-    Map<Integer, List<DeleteRecords.Request.Partition>> byLeader = new TreeMap<>();
+    Map<Integer, Map<PartitionId, Long>> byLeader = new TreeMap<>();
     for (Metadata.Response.Partition candidate : kafka.topic(topic).partitions()) {
       int index = candidate.partitionIndex();
       if (partition != null && partition != index) {
@@ -67,34 +61,27 @@ record RecordDeletion(
             "Partition " + index + " of topic " + topic + " has no leader. Nothing was deleted.");
       }
       byLeader
-          .computeIfAbsent(candidate.leaderId(), id -> new ArrayList<>())
-          .add(new DeleteRecords.Request.Partition(index, HIGH_WATERMARK));
+          .computeIfAbsent(candidate.leaderId(), id -> new TreeMap<>())
+          .put(new PartitionId(topic, index), HIGH_WATERMARK);
     }
     if (byLeader.isEmpty()) {
       throw OperationException.notFound("Topic " + topic + " has no partition " + partition + ".");
     }
-    Map<Integer, KafkaCall<?, DeleteRecords.Response>> calls = new TreeMap<>();
+    Map<Integer, KafkaCall<?, Map<PartitionId, AdminError>>> calls = new TreeMap<>();
     byLeader.forEach(
-        (leader, partitions) ->
-            calls.put(
-                leader,
-                KafkaCall.of(
-                    new DeleteRecords.Request(
-                        List.of(new DeleteRecords.Request.Topic(topic, partitions)), TIMEOUT_MS),
-                    DeleteRecords.Response.class)));
+        (leader, offsets) -> calls.put(leader, PartitionCalls.deleteRecords(offsets, TIMEOUT_MS)));
     return calls;
   }
 
-  private void check(DeleteRecords.Response.PartitionResult result) {
+  private static void check(PartitionId id, AdminError result) {
     String reason =
-        switch (ErrorCode.forCode(result.errorCode())) {
+        switch (result.code()) {
           case POLICY_VIOLATION ->
               "Kafka deletes records only if the topic's cleanup.policy includes delete";
           case REQUEST_TIMED_OUT ->
               "the leader has deleted the records, but a follower has not confirmed it yet";
           default -> null;
         };
-    KafkaErrorTranslator.check(
-        result.errorCode(), reason, "empty " + new PartitionId(topic, result.partitionIndex()));
+    KafkaErrorTranslator.check(new AdminError(result.code(), reason), "empty " + id);
   }
 }

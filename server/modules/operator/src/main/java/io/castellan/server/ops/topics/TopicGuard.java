@@ -1,24 +1,22 @@
-package io.castellan.server.console.topics;
+package io.castellan.server.ops.topics;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.web.RouteHandler;
-import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.ConfigResource;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.topics.InternalTopics;
 import io.netty.buffer.ByteBuf;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
  * Knows what depends on a topic. Brokers accept requests that destroy the state in an internal
- * topic, so the console refuses them itself.
+ * topic, so the console and the commands refuse them.
  */
 public final class TopicGuard {
   /** The configs that can neither delete records nor make them unreadable. */
@@ -34,43 +32,44 @@ public final class TopicGuard {
       Pattern.compile("\"keytype\": ?\"(SCHEMA|CONFIG|MODE|NOOP)\"");
   private static final int SAMPLE_BYTES = 4096;
 
-  private final ClusterConnectionConfig cluster;
+  /** The guard of a client that has no server in its process. */
+  public static final TopicGuard REMOTE =
+      new TopicGuard(LocalServerStatusProvider.NONE, () -> false);
+
+  private final LocalServerStatusProvider servers;
+  private final BooleanSupplier hasAmqp;
 
   public TopicGuard(ClusterConnectionConfig cluster) {
-    this.cluster = cluster;
+    this(cluster.servers(), cluster::hasAmqp);
   }
 
-  /**
-   * Returns a handler that fails with status 400 for an internal topic.
-   *
-   * @param attempt what the handler does, to follow "Cannot" and precede the topic's name
-   */
-  public <I> RouteHandler<I, String> protect(
-      String attempt, Function<I, String> topic, RouteHandler<I, String> handler) {
-    return (session, input) -> {
-      check(session, topic.apply(input), attempt);
-      return handler.handle(session, input);
-    };
+  private TopicGuard(LocalServerStatusProvider servers, BooleanSupplier hasAmqp) {
+    this.servers = servers;
+    this.hasAmqp = hasAmqp;
   }
 
-  void checkConfig(UserSession session, String topic, String key) {
+  public void checkConfig(KafkaClusterClient kafka, String topic, String key) {
     if (!HARMLESS_KEYS.contains(key)) {
-      check(session, topic, "change " + key + " of");
+      check(kafka, topic, "change " + key + " of");
     }
   }
 
-  private void check(UserSession session, String topic, String attempt) {
+  /**
+   * Throws if a topic is internal.
+   *
+   * @param attempt what is to be done, to follow "Cannot" and precede the topic's name
+   */
+  public void check(KafkaClusterClient kafka, String topic, String attempt) {
     String loss;
     if (InternalTopics.isBrokers(topic)) {
       loss = "the brokers could lose the state that they store in it";
-    } else if (InternalTopics.contains(cluster.servers(), topic)
-        || holdsSchemas(session.kafka(), topic)) {
+    } else if (InternalTopics.contains(servers, topic) || holdsSchemas(kafka, topic)) {
       loss = "the schema registry could lose its schemas, without which records cannot be read";
     } else {
       return;
     }
     throw OperationException.badRequest(
-        "Cannot %s internal topic %s: %s. If you intend that, use Kafka's command-line tools."
+        "Cannot %s internal topic %s: %s. If you intend that, use Apache Kafka's command-line tools."
             .formatted(attempt, topic, loss));
   }
 
@@ -101,15 +100,15 @@ public final class TopicGuard {
   }
 
   /** Returns sentences, each after a space, on what else goes with a topic's records. */
-  String alsoLost(UserSession session, String topic) {
+  public String alsoLost(KafkaClusterClient kafka, String topic) {
     String lost = "";
-    Boolean isLinked = cluster.servers().isAmqpTopic(topic);
+    Boolean isLinked = servers.isAmqpTopic(topic);
     if (Boolean.TRUE.equals(isLinked)) {
       lost = " The topic's records are also the messages of an AMQP stream, or feed an AMQP queue.";
-    } else if (isLinked == null && (cluster.hasAmqp() || topic.startsWith("amq."))) {
+    } else if (isLinked == null && (hasAmqp.getAsBoolean() || topic.startsWith("amq."))) {
       lost = " If the topic belongs to an AMQP stream, its records are the stream's messages.";
     }
-    if (Boolean.TRUE.equals(PartitionTiers.isEnabled(session.kafka(), topic))) {
+    if (Boolean.TRUE.equals(PartitionTiers.isEnabled(kafka, topic))) {
       lost += " This also applies to the records in remote storage.";
     }
     return lost;

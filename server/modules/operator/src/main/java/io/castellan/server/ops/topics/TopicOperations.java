@@ -1,0 +1,123 @@
+package io.castellan.server.ops.topics;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.MetadataCalls;
+import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigEdit;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.DescribedConfig;
+import io.castellan.server.kafkaclient.admin.TopicCreation;
+import io.castellan.server.ops.client.ChangeBarrier;
+import io.castellan.server.ops.client.ConfigUnits;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.PartitionOffsetLookup;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates, changes and deletes topics. Each method returns when the brokers show the change. The
+ * caller consults the {@link TopicGuard} first, so that it can refuse before it asks its user.
+ */
+public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
+
+  /** Creates a topic. A count that is null is the broker's default, and values may have units. */
+  public void create(
+      String name,
+      @Nullable Integer partitions,
+      @Nullable Short replicas,
+      Map<String, String> config) {
+    var topic =
+        new TopicCreation(
+            name,
+            partitions == null ? TopicCreation.DEFAULT : partitions,
+            replicas == null ? TopicCreation.DEFAULT : replicas,
+            withoutUnits(config));
+    kafka.change(admin -> admin.createTopic(topic));
+    awaitPartitions(name, Math.max(1, topic.partitions()));
+  }
+
+  /** Raises the number of partitions to a total. */
+  public void grow(String name, int total) {
+    kafka.change(admin -> admin.growTopic(name, total));
+    awaitPartitions(name, total);
+  }
+
+  /** Applies all edits or none. Their values have no units. */
+  public void configure(String name, List<ConfigEdit> edits) {
+    ConfigTarget target = ConfigTarget.topic(name);
+    kafka.change(admin -> admin.alterConfig(target, edits));
+    barrier.await(
+        kafka,
+        ConfigCalls.describe(target, null),
+        config -> config.error().failed() || edits.stream().allMatch(edit -> shows(config, edit)));
+  }
+
+  public void delete(String name) {
+    Uuid id = kafka.sendToAnyBroker(metadata(name)).topicId();
+    kafka.change(admin -> admin.deleteTopic(name));
+    // A client may create it again at once, with another id.
+    barrier.await(
+        kafka,
+        metadata(name),
+        topic -> topic.partitions().isEmpty() || !topic.topicId().equals(id));
+  }
+
+  /** Converts values such as {@code 7d} to the numbers that brokers expect. */
+  public static Map<String, String> withoutUnits(Map<String, String> config) {
+    Map<String, String> plain = new LinkedHashMap<>(config);
+    plain.replaceAll(ConfigUnits::toPlain);
+    return plain;
+  }
+
+  /** Also waits for the leaders, which are in the metadata before they have opened their logs. */
+  private void awaitPartitions(String name, int count) {
+    Map<PartitionId, Integer> leaders = new HashMap<>();
+    barrier.await(
+        kafka,
+        metadata(name),
+        topic -> {
+          leaders.putAll(PartitionOffsetLookup.leaders(List.of(topic)));
+          return topic.partitions().size() >= count
+              || topic.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code();
+        });
+    Map<Integer, List<TopicCalls.Lookup>> lookups = new TreeMap<>();
+    leaders.forEach(
+        (id, leader) ->
+            lookups
+                .computeIfAbsent(leader, key -> new ArrayList<>())
+                .add(new TopicCalls.Lookup(name, id.partition(), TopicCalls.LATEST)));
+    Map<Integer, KafkaCall<?, List<TopicCalls.Found>>> calls = new TreeMap<>();
+    lookups.forEach((leader, own) -> calls.put(leader, TopicCalls.listOffsets(own, false, 0)));
+    barrier.await(kafka, calls, ends -> ends.stream().noneMatch(end -> end.error().isRetriable()));
+  }
+
+  private static KafkaCall<?, Metadata.Response.Topic> metadata(String name) {
+    return MetadataCalls.topics(List.of(name), false).map(response -> response.topics().get(0));
+  }
+
+  /** A broker prints a value in its own way, such as {@code 0.5} for {@code .50}. */
+  private static boolean shows(DescribedConfig config, ConfigEdit edit) {
+    String shown = config.value(edit.key()).orElse(null);
+    String wanted = edit.value();
+    boolean same = shown != null && wanted != null && normalize(shown).equals(normalize(wanted));
+    return config.shows(same ? new ConfigEdit(edit.key(), shown) : edit);
+  }
+
+  private static Object normalize(String value) {
+    try {
+      return Double.valueOf(value);
+    } catch (NumberFormatException text) {
+      return ConfigRisks.words(value);
+    }
+  }
+}
