@@ -37,6 +37,7 @@ fi
 select_class "$@"
 shift
 name=${name:-${main_class##*.}}
+[ -n "$daemon" ] || drop_kafka_server_options
 ensure_release
 kafka_command
 if [ -n "$gc_log" ] && [ -z "${KAFKA_GC_LOG_OPTS:-}" ]; then

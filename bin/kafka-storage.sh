@@ -6,8 +6,6 @@ set -u
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/castellan-env.sh"
 
 find_java
-ensure_built
-read -r -a flags <<<"$(tool_flags 128m "" | tr '\n' ' ')"
 # The sample's relative log.dirs must name the directory that kafka-server-start.sh will open.
 sample=$CASTELLAN_HOME/config/server.properties
 for ((i = 1; i <= $#; i++)); do
@@ -18,5 +16,4 @@ for ((i = 1; i <= $#; i++)); do
   fi
 done
 find_sample_dir "${@#--config=}" # Only the config file among the arguments can match.
-# shellcheck disable=SC2154 # Set by find_sample_dir.
-exec "$JAVA" "${flags[@]}" ${sample_flags[@]+"${sample_flags[@]}"} -cp "${castellan_jar:?}" io.castellan.server.main.KafkaTools storage "$@"
+run_tool 128m "" KafkaTools storage "$@"

@@ -5,6 +5,7 @@
 
 find_zoo_cfg ""
 select_tool zkCli.sh
+drop_server_options JVMFLAGS
 ensure_release
 start_command
 logback=$ZOOCFGDIR/logback.xml
@@ -15,5 +16,5 @@ java_command+=("-Dlogback.configurationFile=$logback" "-Dzookeeper.log.dir=${ZOO
 [ -z "${ZOO_LOG4J_PROP:-}" ] || java_command+=("-Dzookeeper.console.threshold=${ZOO_LOG4J_PROP%%,*}")
 [ -z "${ZK_CLIENT_HEAP:-}" ] || heap=${ZK_CLIENT_HEAP}m
 add_class_path "${jars[@]}"
-add_options "-Xmx$heap ${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-}"
+add_options "-Xmx$heap ${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-} ${CASTELLAN_TOOL_OPTS:-}"
 exec "${java_command[@]}" "$main_class" "$@"

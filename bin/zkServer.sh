@@ -159,6 +159,13 @@ start() {
   fi
 }
 
+check() (
+  prepare
+  check_jvm_options "${ZK_SERVER_HEAP:+-Xmx${ZK_SERVER_HEAP}m} ${SERVER_JVMFLAGS:-} ${JVMFLAGS:-}"
+  find_check_command "${java_options[@]}"
+  exec "${check_command[@]}" "${class_path_flags[@]}" io.castellan.server.Castellan check --zoo-cfg "$ZOOCFG" >/dev/null
+)
+
 stop() {
   local pid
   printf 'Stopping zookeeper ... '
@@ -255,6 +262,7 @@ case $verb in
     ;;
   stop) stop ;;
   restart)
+    [ -z "$(server_pid "$ZOOPIDFILE")" ] || check || { say "the server was not stopped, because it would not start again"; exit 2; }
     stop
     start
     ;;

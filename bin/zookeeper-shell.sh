@@ -9,6 +9,7 @@ case ${1:-} in
   -h | --help) echo "$usage"; exit 0 ;;
 esac
 select_tool zookeeper-shell.sh "$@"
+drop_kafka_server_options
 ensure_release
 # Kafka's download has no JLine, so scripts that pipe commands into this shell expect no prompts in its output.
 if [ ! -t 0 ] || [ ! -t 1 ]; then

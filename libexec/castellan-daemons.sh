@@ -3,6 +3,9 @@
 # Sourced by bin/castellan: finds the running servers of this installation, whichever script started them. It reads the system
 # properties that mark_daemon puts on their command lines, which unlike a pid file cannot be stale or belong to another installation.
 
+# The environment variables that are known to configure a server, as a regular expression.
+server_variables='(CASTELLAN|KAFKA|ZOO|ZK_|RABBITMQ|SCHEMA_REGISTRY|JMX)[^=]*|(SERVER_)?JVMFLAGS|[A-Z_]*JAVA_[A-Z_]*|CLASSPATH|LOG_DIR'
+
 # Prints the pids of the processes whose command line mentions this installation.
 candidate_pids() {
   local line
@@ -17,6 +20,7 @@ candidate_pids() {
 read_server() {
   local word line words=()
   server_home="" server_jar="" server_zoo_cfg="" server_broker_cfg="" server_pid_file="" server_overrides="" server_from_env="" server_sides=""
+  server_offset=0 server_samples="" server_start=""
   if [ -r "/proc/$1/cmdline" ]; then
     while IFS= read -r -d '' word; do words+=("$word"); done 2>/dev/null <"/proc/$1/cmdline"
   else
@@ -30,12 +34,17 @@ read_server() {
       -Dcastellan.daemon.serverProperties=*) server_broker_cfg=${word#*=} ;;
       -Dcastellan.daemon.pidFile=*) server_pid_file=${word#*=} ;;
       -Dcastellan.daemon.overrides=*) server_overrides=${word#*=} ;;
+      -Dcastellan.daemon.start=*) server_start=${word#*=} ;;
+      -Dcastellan.console.default.listener=*) server_samples=yes ;;
+      --port-offset=*) server_offset=${word#*=} ;;
       --from-env) server_from_env=yes ;;
       -Dcastellan.sides=* | *.QuorumPeerMain | kafka.Kafka) server_sides=yes ;;
       /*/castellan-server.jar) server_jar=$word ;;
       /*/castellan-server.jar:*) [ -n "$server_jar" ] || server_jar=${word%%:*} ;;
     esac
   done
+  case ${server_broker_cfg#"$server_home"/config/} in server.properties | server-kraft.properties) ;; *) server_samples="" ;; esac
+  server_words=(${words[@]+"${words[@]}"})
 }
 
 # Whether the server that read_server has read runs this installation's jar.
@@ -69,10 +78,12 @@ same_file() {
 
 # Whether the server that read_server has read was started with the files on this command line.
 has_same_files() {
-  [ "$server_from_env" = "$from_env" ] && same_file "$zoo_cfg" "$server_zoo_cfg" && same_file "$server_properties" "$server_broker_cfg"
+  [[ $server_from_env == "$from_env" && $server_offset == "$offset" ]] &&
+    same_file "$zoo_cfg" "$server_zoo_cfg" && same_file "$server_properties" "$server_broker_cfg"
 }
 
 shares_a_file() {
+  [ "$server_offset" = "$offset" ] || return 1
   { [ -n "$zoo_cfg" ] && same_file "$zoo_cfg" "$server_zoo_cfg"; } ||
     { [ -n "$server_properties" ] && same_file "$server_properties" "$server_broker_cfg"; }
 }
@@ -110,6 +121,11 @@ shell_word() {
 daemon_options() {
   local options=""
   read_server "$1"
+  if [ "$server_offset" != 0 ]; then
+    [ -n "$server_zoo_cfg" ] || options="--kraft "
+    printf '%s' "$options--port-offset $server_offset"
+    return
+  fi
   [ -z "$server_from_env" ] || options+=" --from-env"
   [ -z "$server_zoo_cfg" ] || options+=" --zoo-cfg $(shell_word "$server_zoo_cfg")"
   [ -z "$server_broker_cfg" ] || options+=" --server-properties $(shell_word "$server_broker_cfg")"
@@ -133,7 +149,7 @@ refuse() {
 select_daemons() {
   match_daemons
   selected=(${matching[@]+"${matching[@]}"})
-  if [ -n "$all" ] || { [ -n "$default_files" ] && [ ${#matching[@]} -eq 0 ]; }; then
+  if [ -n "$all" ] || { [ -z "$named" ] && [ ${#matching[@]} -eq 0 ]; }; then
     selected=(${daemons[@]+"${daemons[@]}"})
   fi
 }
@@ -178,6 +194,11 @@ overrides_checksum() {
   [ ${#overrides[@]} -eq 0 ] || printf '%s\n' "${overrides[@]}" | cksum | tr -d ' '
 }
 
+# Without /proc, restart cannot read a daemon's environment and directory. This lets it notice whether they are the same as its own.
+start_checksum() {
+  printf '%s\n' "$PWD" "${arguments[@]}" "$(env | grep -E "^($server_variables)=" | sort)" | cksum | tr -d ' '
+}
+
 # Prints the name for the pid and log files of a daemon whose usual name is taken. It stays the same for the same files.
 second_daemon_name() {
   local checksum file=${server_properties:-${zoo_cfg:-env}}
@@ -192,7 +213,7 @@ stale_pid_files() {
   local file files=("$pid_file")
   if [ -n "${CASTELLAN_PID_FILE:-}" ]; then
     :
-  elif [ -n "$default_files" ]; then
+  elif [ -z "$named" ]; then
     files=("${pid_file%/*}"/castellan*.pid)
   else
     files+=("${pid_file%/*}/$(second_daemon_name).pid")

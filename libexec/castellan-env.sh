@@ -7,8 +7,16 @@ castellan_dist=$castellan_target/dist
 
 say() { printf 'castellan: %s\n' "$*" >&2; }
 
+# split_words TEXT: sets words. Like Apache's scripts, it splits at white space and ignores quotes. -Xlog:gc* is no file name pattern.
+split_words() {
+  set -f
+  words=($1)
+  set +f
+}
+
 . "$CASTELLAN_HOME/libexec/castellan-paths.sh"
 . "$CASTELLAN_HOME/libexec/castellan-resources.sh"
+. "$CASTELLAN_HOME/libexec/castellan-tool-options.sh"
 
 # ---- Java ------------------------------------------------------------------------------------------------------------
 
@@ -677,19 +685,27 @@ zoo_pid_file() {
   printf '%s' "$file"
 }
 
-# run_rabbit_tool HEAP OPTIONS TOOL ARGUMENT...: one of the tools for AMQP, in the place of this shell.
-run_rabbit_tool() {
-  local heap=$1 options=$2
-  shift 2
-  find_java
+# ---- Tools ------------------------------------------------------------------------------------------------------------
+
+# run_tool HEAP OPTIONS CLASS ARGUMENT...: a main class of io.castellan.server.main, in the place of this shell.
+run_tool() {
+  local options="$2 ${CASTELLAN_TOOL_OPTS:-}" flags
+  [ -n "${java_id:-}" ] || find_java
+  drop_server_options
   ensure_built "$options"
-  exec "$JAVA" $(tool_flags "$heap" "$options") ${archive_flags[@]+"${archive_flags[@]}"} $options -cp "$castellan_jar" io.castellan.server.main.RabbitTools "$@"
+  split_words "$(tool_flags "$1" "$options")"
+  flags=("${words[@]}" ${archive_flags[@]+"${archive_flags[@]}"} ${sample_flags[@]+"${sample_flags[@]}"})
+  split_words "$options"
+  exec "$JAVA" "${flags[@]}" ${words[@]+"${words[@]}"} -cp "$castellan_jar" "io.castellan.server.main.$3" "${@:4}"
 }
 
-# run_zookeeper_tool TOOL ARGUMENT...: one of the tools for ZooKeeper's files, in the place of this shell.
+# run_rabbit_tool HEAP OPTIONS TOOL ARGUMENT...: one of the tools for AMQP.
+run_rabbit_tool() {
+  run_tool "$1" "$2" RabbitTools "${@:3}"
+}
+
+# run_zookeeper_tool TOOL ARGUMENT...: one of the tools for ZooKeeper's files.
 run_zookeeper_tool() {
-  find_java
-  ensure_built
-  local options="${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-}"
-  exec "$JAVA" $(tool_flags "${ZK_CLIENT_HEAP:-256}m" "$options") $options -cp "$castellan_jar" io.castellan.server.main.ZooKeeperTools "$@"
+  drop_server_options JVMFLAGS
+  run_tool "${ZK_CLIENT_HEAP:-256}m" "${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-}" ZooKeeperTools "$@"
 }

@@ -51,6 +51,11 @@ data_parent_dir() {
   if [ -w "$dir" ] || installation_can_hold data; then printf '%s' "$CASTELLAN_HOME"; else user_state_dir; fi
 }
 
+# Prints the JVM option for --from-env. The variables may name their own data directories, so the default need not be writable.
+default_data_flag() {
+  printf '%s' "-Dcastellan.default.data.dir=$(data_parent_dir 2>/dev/null || echo "$CASTELLAN_HOME")/data"
+}
+
 default_log_dir() {
   local parent=$CASTELLAN_HOME
   installation_can_hold logs || parent=$(user_state_dir) || return

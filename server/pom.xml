@@ -529,6 +529,16 @@
                     </data>
                     <data>
                       <type>link</type>
+                      <linkName>/usr/share/bash-completion/completions/castellan</linkName>
+                      <linkTarget>../../castellan/config/completion/castellan.bash</linkTarget>
+                    </data>
+                    <data>
+                      <type>link</type>
+                      <linkName>/usr/share/zsh/vendor-completions/_castellan</linkName>
+                      <linkTarget>../../castellan/config/completion/_castellan</linkTarget>
+                    </data>
+                    <data>
+                      <type>link</type>
                       <linkName>/usr/bin/castellan</linkName>
                       <linkTarget>../share/castellan/bin/castellan</linkTarget>
                     </data>

@@ -106,6 +106,7 @@ run_installer() {
     options+=("-Dmaven.home=${maven%/bin/*}") # for the global conf/settings.xml
   fi
   read -r -d '' -a maven_options <<<"${MAVEN_OPTS:-}"
+  drop_server_options
   "$JAVA" -XX:TieredStopAtLevel=1 -Dcastellan.log.level=OFF -Dcastellan.log.burst=0 ${options[@]+"${options[@]}"} \
     ${maven_options[@]+"${maven_options[@]}"} -cp "$castellan_jar:$castellan_resolver_lib/*" \
     io.castellan.server.clienttools.ClientToolsMain "$@" >&2 </dev/null &
@@ -208,12 +209,13 @@ kafka_command() {
     add_options "${JAVA_DEBUG_OPTS:--agentlib:jdwp=transport=dt_socket,server=y,suspend=${DEBUG_SUSPEND_FLAG:-n},address=${JAVA_DEBUG_PORT:-5005}}"
   fi
   add_class_path "$tools_metadata/logging" "${jars[@]}"
-  add_options "${KAFKA_OPTS:-}"
+  add_options "${KAFKA_OPTS:-} ${CASTELLAN_TOOL_OPTS:-}"
 }
 
 # run_kafka_tool TOOL ARGUMENT...
 run_kafka_tool() {
   select_tool "$@"
+  [ "$1" = kafka-mirror-maker.sh ] || drop_kafka_server_options # Like a Connect worker, that is a server.
   shift
   ensure_release
   kafka_command

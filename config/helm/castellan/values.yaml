@@ -97,6 +97,7 @@ resources:
     memory: 1Gi
   limits:
     memory: 1Gi
+# For the server. Commands in a pod get its system properties, but not its heap, agents, JMX port or GC log.
 jvmOptions: ""
 
 # How long a rolling restart waits after a pod is ready, which means back in its ISRs.

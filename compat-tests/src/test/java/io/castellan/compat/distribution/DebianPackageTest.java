@@ -48,6 +48,11 @@ class DebianPackageTest {
             match.group().startsWith("/etc"), conffiles.contains(match.group()), match.group());
       }
     }
+    for (String link :
+        List.of("bash-completion/completions/castellan", "zsh/vendor-completions/_castellan")) {
+      assertTrue(
+          Files.readString(root.resolve("usr/share/" + link)).contains(" completion "), link);
+    }
     String copyright = Files.readString(root.resolve("usr/share/doc/castellan/copyright"));
     for (String name : List.of("THIRD-PARTY-NOTICES", "NOTICE", "licenses")) {
       String path = "usr/share/castellan/" + name;

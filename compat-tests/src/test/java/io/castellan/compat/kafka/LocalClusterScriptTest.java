@@ -94,7 +94,7 @@ class LocalClusterScriptTest {
     try (ScriptProcess servers =
         new ScriptProcess(installation, directory, "cluster", offset, "--kraft")) {
       String controller = servers.awaitOutput("--bootstrap-controller (\\S+) describe");
-      String bootstrap = servers.awaitOutput("--bootstrap-server (\\S+) --create");
+      String bootstrap = servers.awaitOutput("topic create .* --bootstrap-server (\\S+)\n");
       try (Admin admin = Admin.create(Map.of("bootstrap.controllers", controller))) {
         assertEquals(3, admin.describeMetadataQuorum().quorumInfo().get().voters().size());
       }

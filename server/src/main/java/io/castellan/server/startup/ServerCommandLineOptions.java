@@ -1,6 +1,7 @@
 package io.castellan.server.startup;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.PortOffset;
 import io.castellan.server.config.SchemaRegistryConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,12 +20,13 @@ public record ServerCommandLineOptions(
     @Nullable Path zooCfg,
     @Nullable Path serverProperties,
     boolean fromEnv,
-    List<String> overrides) {
+    List<String> overrides,
+    PortOffset portOffset) {
 
   /**
-   * Parses {@code [--zoo-cfg FILE] [--server-properties FILE] [--from-env] [--amqp]
-   * [--rabbitmq-conf FILE] [--schema-registry] [--schema-registry-properties FILE] [--override
-   * key=value]…}. The options for AMQP and the registry become overrides.
+   * Parses {@code [--zoo-cfg FILE] [--server-properties FILE] [--from-env] [--port-offset N]
+   * [--amqp] [--rabbitmq-conf FILE] [--schema-registry] [--schema-registry-properties FILE]
+   * [--override key=value]…}. The options for AMQP and the registry become overrides.
    *
    * @throws ConfigException naming the invalid argument
    */
@@ -32,6 +34,7 @@ public record ServerCommandLineOptions(
     Path zooCfg = null;
     Path serverProperties = null;
     boolean fromEnv = false;
+    PortOffset offset = PortOffset.NONE;
     boolean registry = false;
     String registryFile = null;
     List<String> overrides = new ArrayList<>();
@@ -68,9 +71,14 @@ public record ServerCommandLineOptions(
             overrides.addAll(
                 List.of(ServerConfig.AMQP_ENABLE + "=true", ServerConfig.AMQP_FILE + "=" + value));
         case "--schema-registry-properties" -> registryFile = value;
+        case "--port-offset" -> offset = PortOffset.parse(value);
         case "--override" -> overrides.add(value);
         default -> throw new ConfigException(name + ": unknown argument");
       }
+    }
+    if (offset.value() > 0 && (fromEnv || registryFile != null)) {
+      throw new ConfigException(
+          "--port-offset cannot be used with --from-env or --schema-registry-properties. Set the ports there");
     }
     if (registryFile != null) {
       overrides.add(0, SchemaRegistryConfig.FILE + "=" + registryFile);
@@ -80,7 +88,9 @@ public record ServerCommandLineOptions(
           0,
           SchemaRegistryConfig.LISTENER
               + "="
-              + (fromEnv ? SchemaRegistryConfig.CONTAINER_LISTENER : "127.0.0.1:8081"));
+              + (fromEnv
+                  ? SchemaRegistryConfig.CONTAINER_LISTENER
+                  : "127.0.0.1:" + offset.move(8081)));
     }
     if (fromEnv) {
       if (zooCfg != null || serverProperties != null) {
@@ -88,7 +98,7 @@ public record ServerCommandLineOptions(
             "--from-env cannot be used with --zoo-cfg or --server-properties. Use either variables"
                 + " or files");
       }
-      return new ServerCommandLineOptions(null, null, true, List.copyOf(overrides));
+      return new ServerCommandLineOptions(null, null, true, List.copyOf(overrides), offset);
     }
     if (zooCfg == null && serverProperties == null) {
       throw new ConfigException(
@@ -108,7 +118,8 @@ public record ServerCommandLineOptions(
               + overrides.get(0)
               + " cannot be applied without a broker config. Add --server-properties FILE");
     }
-    return new ServerCommandLineOptions(zooCfg, serverProperties, false, List.copyOf(overrides));
+    return new ServerCommandLineOptions(
+        zooCfg, serverProperties, false, List.copyOf(overrides), offset);
   }
 
   private static boolean isOption(String name) {
@@ -116,6 +127,7 @@ public record ServerCommandLineOptions(
         || name.equals("--server-properties")
         || name.equals("--rabbitmq-conf")
         || name.equals("--schema-registry-properties")
+        || name.equals("--port-offset")
         || name.equals("--override");
   }
 }

@@ -65,7 +65,7 @@ public record ServerConfig(
     List<String> warnings = new ArrayList<>();
     ZooCfg zooKeeper = null;
     if (zooFile != null) {
-      zooKeeper = ZooCfg.load(zooFile, systemProperties);
+      zooKeeper = ZooCfg.load(zooFile, commandLine.portOffset(), systemProperties);
       addWarnings(warnings, zooFile.toString(), zooKeeper.report());
       if (zooKeeper.ensemble() == null && !zooKeeper.servers().isEmpty()) {
         warnings.add(zooFile + ": only one server is listed, so ZooKeeper runs in standalone mode");
@@ -80,12 +80,13 @@ public record ServerConfig(
     ServerConfig config =
         ServerPropertiesParser.load(
             brokerFile,
+            commandLine.portOffset(),
             commandLine.overrides(),
             settings -> withoutKafka.withKafka(settings, environment));
     addWarnings(warnings, brokerFile.toString(), config.kafkaReport());
     return SideDoors.closeSampleZooKeeper(config)
         .withWarnings(warnings)
-        .withBrokersAmqp(environment, false);
+        .withBrokersAmqp(AmqpConfig.withOffset(environment, commandLine.portOffset()), false);
   }
 
   /** Returns a copy with the config that preparing a KRaft node's directories has produced. */

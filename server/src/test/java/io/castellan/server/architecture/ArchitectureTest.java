@@ -23,6 +23,7 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.castellan.server.Castellan;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.main.ConsoleMain;
+import io.castellan.server.main.LocalClusterMain;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -415,7 +416,9 @@ class ArchitectureTest {
   private List<Rule> threadRules() {
     // A main class may create a Thread, because the JVM's shutdown hook has to be one.
     DescribedPredicate<JavaClass> nonThreadOwners =
-        not(in("server.lane", "server.net").or(belongToAnyOf(Castellan.class, ConsoleMain.class)));
+        not(
+            in("server.lane", "server.net")
+                .or(belongToAnyOf(Castellan.class, ConsoleMain.class, LocalClusterMain.class)));
     return List.of(
         new Rule(
             "only lanes and event loops create threads",

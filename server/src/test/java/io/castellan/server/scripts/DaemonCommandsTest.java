@@ -130,6 +130,134 @@ class DaemonCommandsTest {
   }
 
   @Test
+  void restartKeepsOptionsVariablesAndDirectoryWithoutShowingValues() throws Exception {
+    Path work = Files.createDirectory(dir.resolve("my work")).toRealPath();
+    long pid =
+        release.startDaemon(
+            "/usr/bin/env",
+            "-C",
+            work.toString(),
+            "CASTELLAN_OPTS=-Xmx300m -Dpassword=secret",
+            "LOG_DIR=my logs",
+            "AWS_SECRET_ACCESS_KEY=secret\nkey",
+            "command=stop",
+            release.home + "/bin/castellan",
+            "start",
+            "--server-properties",
+            "../first.cfg",
+            "--amqp",
+            "--override",
+            "ssl.key.password=a secret\n*",
+            "--schema-registry");
+    List<String> before = release.arguments();
+    release.environment.put("XDG_STATE_HOME", "/another/state");
+
+    String said = release.succeed("castellan", "restart", "--server-properties", first).err();
+
+    assertFalse(isRunning(pid));
+    assertEquals(before, release.arguments());
+    assertEquals(work, release.workingDirectory());
+    assertTrue(release.variables().contains("AWS_SECRET_ACCESS_KEY="));
+    assertFalse(release.variables().contains("/another/state"));
+    assertTrue(
+        said.contains("keeping --amqp, --override ssl.key.password, --schema-registry, "), said);
+    assertTrue(said.contains("CASTELLAN_OPTS") && !said.contains("secret"), said);
+  }
+
+  @Test
+  void restartReplacesOnlyWhatIsGivenAgain() throws Exception {
+    release.environment.put("CASTELLAN_OPTS", "-Xmx300m");
+    release.startDaemon("castellan", "start", "--override", "a=1", "--override", "ab=1");
+    release.environment.put("CASTELLAN_OPTS", "-Xmx400m");
+
+    String said = release.succeed("castellan", "restart", "--override=a=2").err();
+
+    String command = String.join(" ", release.arguments());
+    assertTrue(command.endsWith("server.properties --override ab=1 --override a=2"), command);
+    assertTrue(command.contains("-Xmx400m") && command.contains("127.0.0.1:8048"), command);
+    assertTrue(said.contains("taking from this shell: CASTELLAN_OPTS\n"), said);
+  }
+
+  @Test
+  void restartByPidFileKeepsTheDaemonsFiles() throws Exception {
+    release.environment.put("CASTELLAN_PID_FILE", dir + "/my.pid");
+    release.startDaemon("castellan", "start", "--zoo-cfg", first);
+    List<String> before = release.arguments();
+
+    release.startDaemon("castellan", "restart");
+
+    assertEquals(before, release.arguments());
+  }
+
+  @Test
+  void restartStopsNothingThatWouldNotStartAgain() throws Exception {
+    long pid = release.startDaemon("castellan", "start");
+    long zooKeeper = release.startDaemon("zkServer.sh", "start", first);
+
+    assertRefused("another script", "castellan", "restart", "--zoo-cfg", first);
+    release.reject("-XX:+Typo");
+    release.environment.put("CASTELLAN_OPTS", "-XX:+Typo");
+    assertRefused("rejected -XX:+Typo", "castellan", "restart");
+    release.environment.put("CASTELLAN_OPTS", "-javaagent:" + dir + "/none.jar=1");
+    assertRefused("cannot read the agent", "castellan", "restart");
+    release.environment.remove("CASTELLAN_OPTS");
+    release.reject("check");
+    assertRefused("rejected check", "castellan", "restart");
+    assertRefused("rejected check", "zkServer.sh", "restart", first);
+    release.environment.put("LOG_DIR", first + "/logs");
+    assertRefused("LOG_DIR is not writable", "castellan", "restart");
+
+    assertTrue(isRunning(pid) && isRunning(zooKeeper));
+  }
+
+  private void assertRefused(String reason, String... command) throws Exception {
+    ScriptResult result = release.run(command);
+    assertEquals(2, result.exitCode(), result::toString);
+    assertTrue(
+        result.err().contains(reason) && result.err().contains("not stopped"), result::toString);
+  }
+
+  @Test
+  void modeAndPortOffsetNameADaemon() throws Exception {
+    long plain = release.startDaemon("castellan", "start");
+    long moved = release.startDaemon("castellan", "start", "--port-offset", "100");
+    long kraft = release.startDaemon("castellan", "start", "--kraft", "--port-offset", "200");
+    List<String> before = release.arguments();
+    assertTrue(
+        before.containsAll(
+            List.of(
+                "--port-offset=200",
+                release.home + "/config/server-kraft.properties",
+                "-Dcastellan.console.default.listener=127.0.0.1:8248")),
+        before::toString);
+
+    assertTrue(
+        release
+            .succeed("castellan", "status")
+            .out()
+            .contains(kraft + ": --kraft --port-offset 200\n"));
+    assertEquals(3, release.run("castellan", "status", "--kraft").exitCode());
+    release.succeed("castellan", "stop", "--port-offset=100");
+    release.succeed("castellan", "stop", "--port-offset=100");
+    assertTrue(isRunning(plain) && !isRunning(moved) && isRunning(kraft));
+    release.succeed("castellan", "stop");
+    release.startDaemon("castellan", "restart");
+
+    assertFalse(isRunning(kraft));
+    assertEquals(before, release.arguments());
+  }
+
+  @Test
+  void startPrintsTheServersWarnings() throws Exception {
+    write(release.java.resolve("warnings"), "warning: 100% open\nwarning: no TLS\n");
+
+    String said = release.succeed("castellan", "start").err();
+
+    assertTrue(
+        said.startsWith("castellan: warning: 100% open\ncastellan: warning: no TLS\n"), said);
+  }
+
+  @Test
   void ignoresDaemonOfAnotherInstallationEvenIfItsPidFileWasCopied() throws Exception {
     try (MockReleaseDirectory other = new MockReleaseDirectory(dir.resolve("two"))) {
       long pid = other.startDaemon("castellan", "start");

@@ -34,7 +34,9 @@ final class MockReleaseDirectory implements AutoCloseable {
       printf '%s\\n' "$@" >"$JAVA_HOME/arguments"
       pwd -P >"$JAVA_HOME/directory"
       printf %s "$MALLOC_ARENA_MAX" >"$JAVA_HOME/arenas"
+      export -p >"$JAVA_HOME/variables"
       for word; do
+        [[ $word == */* || ! -f "$JAVA_HOME/rejects $word" ]] || { echo "rejected $word" >&2; exit 2; }
         case $word in
           -XX:ArchiveClassesAtExit=*) echo archive >"${word#*=}"; exit ;;
           -XX:AOTMode=create) creates_cache=yes; cp "$JAVA_HOME/arguments" "$JAVA_HOME/aot-arguments" ;;
@@ -46,6 +48,7 @@ final class MockReleaseDirectory implements AutoCloseable {
       [ -n "$ready" ] || exit 0
       echo $$ >>"$JAVA_HOME/pids"
       mkfifo "$JAVA_HOME/$$"
+      [ ! -e "$JAVA_HOME/warnings" ] || cp "$JAVA_HOME/warnings" "$progress"
       if [ -e "$JAVA_HOME/progress" ]; then cp "$JAVA_HOME/progress" "$progress"; else : >"$ready"; fi
       read -rt 100 <>"$JAVA_HOME/$$"
       """;
@@ -60,8 +63,12 @@ final class MockReleaseDirectory implements AutoCloseable {
 
   /** Creates a mock Castellan installation and a user home directory under {@code dir}. */
   MockReleaseDirectory(Path dir) throws IOException {
+    this(dir, "my castellan");
+  }
+
+  MockReleaseDirectory(Path dir, String homePath) throws IOException {
     scratch = Files.createDirectories(dir).toRealPath();
-    home = scratch.resolve("my castellan");
+    home = scratch.resolve(homePath);
     java = scratch.resolve("java");
     ShellScriptRunner.install(home);
     write(home.resolve("conf/zoo_sample.cfg"), "");
@@ -104,6 +111,19 @@ final class MockReleaseDirectory implements AutoCloseable {
   /** Returns the arguments of the latest {@code java} call. */
   List<String> arguments() throws IOException {
     return Files.readAllLines(java.resolve("arguments"));
+  }
+
+  /** Makes {@code java} exit with 2 whenever it is given this word. */
+  void reject(String word) throws IOException {
+    write(java.resolve("rejects " + word), "");
+  }
+
+  /**
+   * Returns the environment of the latest {@code java} call, with {@code NAME="VALUE"} on each
+   * line.
+   */
+  String variables() throws IOException {
+    return Files.readString(java.resolve("variables"));
   }
 
   /** Returns the working directory of the latest {@code java} call. */

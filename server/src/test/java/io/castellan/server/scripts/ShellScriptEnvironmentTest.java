@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ShellScriptEnvironmentTest {
   /**
    * A shell script that stands in for {@code java}. It records its calls and rejects the JVM flags
-   * listed in a file. It starts a real JVM only when a script asks for a config value.
+   * listed in a file. It starts a real JVM for everything but a server.
    */
   private static final String JAVA =
       """
@@ -45,6 +45,10 @@ class ShellScriptEnvironmentTest {
         fi
         case $word in
           -XX:ArchiveClassesAtExit=*) echo archive >"${word#*=}"; exit ;;
+          *.LocalClusterMain | *.KafkaTools)
+            until [ "$1" = "$word" ]; do shift; done
+            exec "$REAL_JAVA" -XX:TieredStopAtLevel=1 -cp "$REAL_CLASS_PATH" "$@"
+            ;;
           setting) exec "$REAL_JAVA" -XX:TieredStopAtLevel=1 -cp "$REAL_CLASS_PATH" "${@: -4}" ;;
           -Dcastellan.readyFile=*/2/ready)
             until [ -s "$JAVA_HOME/member" ]; do sleep 0.05; done
@@ -199,6 +203,18 @@ class ShellScriptEnvironmentTest {
         String expected = "Client port found: " + port + ". Client address: " + address.getValue();
         assertTrue(outcome.out().startsWith(expected + ". "), outcome.toString());
       }
+    }
+  }
+
+  @Test
+  void javaRejectsAnUnknownCommandAndAWrongCluster() throws Exception {
+    for (String line :
+        List.of(
+            "jump", "run --cluster 10", "run --ensemble 3 --kraft", "run --cluster 2 --node 3")) {
+      ScriptResult outcome = run(Map.of(), ("castellan " + line).split(" "));
+
+      assertEquals(2, outcome.exitCode(), outcome::toString);
+      assertTrue(outcome.err().contains(line.replaceAll(".* ", "")), outcome::toString);
     }
   }
 

@@ -57,7 +57,10 @@ class ShellScriptsTest {
 
   @Test
   void rejectsUnknownCommandsAndOptions() throws Exception {
-    assertEquals(2, run(Map.of(), "castellan", "jump").exitCode());
+    assertEquals(2, run(Map.of(), "castellan", "check", "--kraft", "--zoo-cfg=z").exitCode());
+    assertEquals(
+        2, run(Map.of(), "castellan", "check", "--from-env", "--port-offset=1").exitCode());
+    assertEquals(2, run(Map.of(), "castellan", "check", "--server-properties", "").exitCode());
     assertEquals(2, run(Map.of(), "castellan", "run", "--fast").exitCode());
     assertEquals(2, run(Map.of(), "castellan", "run", "--zoo-cfg").exitCode());
     assertEquals(2, run(Map.of(), "castellan", "run", "--cluster").exitCode());

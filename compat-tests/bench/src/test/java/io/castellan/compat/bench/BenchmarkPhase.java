@@ -5,7 +5,7 @@ import java.time.Duration;
 
 /**
  * The benchmark phases, in the order in which they run. A new phase needs a constant here and a
- * line in the help text of {@code bin/castellan bench}.
+ * line in {@code libexec/help/bench.txt}.
  */
 @SuppressWarnings("ImmutableEnumChecker") // The runners have no state.
 enum BenchmarkPhase {

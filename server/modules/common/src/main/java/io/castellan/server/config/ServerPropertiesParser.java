@@ -25,7 +25,14 @@ public final class ServerPropertiesParser {
    * @throws ConfigException with a one-line message that names the file, also if the parser throws
    */
   public static <T> T load(Path file, List<String> overrides, Function<Settings, T> parser) {
+    return load(file, PortOffset.NONE, overrides, parser);
+  }
+
+  /** The same, after moving the file's ports and directories. */
+  public static <T> T load(
+      Path file, PortOffset offset, List<String> overrides, Function<Settings, T> parser) {
     ConfigFile source = ConfigFile.ofKafka(file);
+    offset.applyTo(source);
     Set<String> overridden = new HashSet<>();
     for (String override : overrides) {
       int equals = override.indexOf('=');

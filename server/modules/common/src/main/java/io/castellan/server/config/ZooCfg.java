@@ -49,7 +49,13 @@ public record ZooCfg(
    * @throws ConfigException with a one-line message that names the file or key
    */
   public static ZooCfg load(Path file, Map<String, String> systemProperties) {
+    return load(file, PortOffset.NONE, systemProperties);
+  }
+
+  /** Reads a zoo.cfg, and moves its ports and directories. */
+  public static ZooCfg load(Path file, PortOffset offset, Map<String, String> systemProperties) {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
+    offset.applyTo(source);
     try {
       ApacheValueFallback.resolveZooKeeper(source);
       SampleDataPaths.resolve(source, file, "dataDir", "dataLogDir");

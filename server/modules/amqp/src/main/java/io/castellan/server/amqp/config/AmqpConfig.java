@@ -1,6 +1,7 @@
 package io.castellan.server.amqp.config;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.PortOffset;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.net.ServerSocketListener.SocketOptions;
 import java.lang.management.ManagementFactory;
@@ -29,6 +30,7 @@ public final class AmqpConfig {
   public record Listener(InetSocketAddress address, @Nullable TlsSettings tls) {}
 
   private static final int CLUSTER_PORT_OFFSET = 20_000;
+  private static final String OFFSET_VARIABLE = "castellan.port.offset";
   private static final int MAX = Integer.MAX_VALUE;
 
   private final String nodeName;
@@ -106,9 +108,10 @@ public final class AmqpConfig {
     formation = ClusterFormation.read(settings, environment);
 
     ListenerKeys addresses = new ListenerKeys(settings, settings.get("castellan.default_ip"));
-    listeners = addresses.amqp(environment);
-    managementListeners = addresses.management();
-    prometheusListeners = addresses.prometheus();
+    PortOffset offset = PortOffset.parse(this.environment.getOrDefault(OFFSET_VARIABLE, "0"));
+    listeners = move(addresses.amqp(environment), offset);
+    managementListeners = move(addresses.management(), offset);
+    prometheusListeners = move(addresses.prometheus(), offset);
     Optional<Setting> clusterPort =
         settings.get(
             "distribution.listener.port_range.min", "distribution.listener.port_range.max");
@@ -295,6 +298,33 @@ public final class AmqpConfig {
             ? ConfigSources.read(completed)
             : ConfigSources.read(file, file.resolveSibling(""), completed);
     return new AmqpConfig(settings, completed, () -> besideBroker(file, dataDir, variables));
+  }
+
+  /** Returns the variables for a node whose ports are moved. It also gets a name of its own. */
+  public static Map<String, String> withOffset(Map<String, String> variables, PortOffset offset) {
+    if (offset.value() == 0) {
+      return variables;
+    }
+    Map<String, String> all = new HashMap<>(variables);
+    all.put(OFFSET_VARIABLE, Integer.toString(offset.value()));
+    all.putIfAbsent("RABBITMQ_NODENAME", "rabbit-" + offset.value() + "@localhost");
+    all.putIfAbsent("RABBITMQ_DIST_PORT", "0"); // The tools look the port up by the node's name.
+    return all;
+  }
+
+  private static List<Listener> move(List<Listener> listeners, PortOffset offset) {
+    if (offset.value() == 0) {
+      return listeners;
+    }
+    List<Listener> moved = new ArrayList<>();
+    for (Listener listener : listeners) {
+      InetSocketAddress address = listener.address();
+      moved.add(
+          new Listener(
+              new InetSocketAddress(address.getHostString(), offset.move(address.getPort())),
+              listener.tls()));
+    }
+    return List.copyOf(moved);
   }
 
   private static NodeEnvironment environmentBeside(Path file, Map<String, String> variables) {

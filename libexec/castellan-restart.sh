@@ -1,0 +1,155 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # The parts of bin/castellan share their variables.
+# Sourced by bin/castellan: the command restart. What a daemon was started with is read from its process, so no secret is written to a
+# file, and daemons of earlier releases need no record. Messages name overrides and variables, but never show their values.
+
+# These decide where the default data is and which Java runs, and differ between shells without anybody meaning them to.
+daemons_own_variables="HOME PATH TMPDIR XDG_STATE_HOME XDG_CACHE_HOME STATE_DIRECTORY"
+
+cannot_restart() {
+  say "pid $pid was not stopped, because $1"
+  exit "${2:-2}"
+}
+
+# option_name OPTION [VALUE]: sets name to what the option sets, and length to its number of words.
+option_name() {
+  name=$1 length=2
+  case $1 in
+    --override) name="--override ${2%%=*}" ;;
+    --amqp | --schema-registry | --from-env | --port-offset=*) length=1 ;;
+  esac
+}
+
+# Sets restart_files and restart_options from the daemon's command line and from this one.
+keep_options() {
+  local name length given=$'\n'
+  set -- ${overrides[@]+"${overrides[@]}"}
+  while [ $# -gt 0 ]; do
+    option_name "$@"
+    given+=$name$'\n'
+    shift "$length"
+  done
+  set -- "${server_words[@]}"
+  until [[ ${2:-} == run && ($1 == */castellan-server.jar || $1 == io.castellan.server.Castellan) ]]; do
+    shift || cannot_restart "another script has started it, with options of its own. Run castellan stop, and then that script"
+  done
+  shift 2
+  restart_files=() restart_options=()
+  while [ $# -gt 0 ]; do
+    option_name "$@"
+    case $name in
+      --zoo-cfg | --server-properties | --from-env | --port-offset=*) restart_files+=("${@:1:length}") ;;
+      *) [[ $given == *$'\n'"$name"$'\n'* ]] || restart_options+=("${@:1:length}") kept+=", $name" ;;
+    esac
+    shift "$length" || break
+  done
+  restart_options+=(${overrides[@]+"${overrides[@]}"})
+}
+
+# Sets restart_files to the server that this command line names.
+use_given_files() {
+  if [ -n "$samples" ]; then
+    restart_files=(${kraft:+--kraft} "--port-offset=$offset")
+  else
+    restart_files=(${from_env:+--from-env} ${zoo_cfg:+"--zoo-cfg=$(absolute_path "$zoo_cfg")"}
+      ${server_properties:+"--server-properties=$(absolute_path "$server_properties")"})
+  fi
+}
+
+# Sets directory, and corrects restart_files where the daemon's own words would not start the right server.
+keep_files() {
+  directory=$(readlink "/proc/$pid/cwd")
+  if [ -n "$named" ] && ! has_same_files; then # Only its pid file has identified the daemon.
+    use_given_files
+  elif [ -n "$server_samples" ]; then
+    [[ $server_home == "$CASTELLAN_HOME" || ! -e $server_broker_cfg ]] ||
+      cannot_restart "it has the files and data of $server_home. Restart it with that installation"
+    restart_files=("--port-offset=$server_offset")
+    [ -n "$server_zoo_cfg" ] || restart_files+=(--kraft)
+  fi
+  [ "$directory" -ef "/proc/$pid/cwd" ] ||
+    cannot_restart "its working directory no longer exists: $directory. Run castellan stop, and castellan start with all its options"
+}
+
+# Sets variables to the assignments that complete this shell's environment.
+keep_variables() {
+  local entry name own=$'\n' daemons=$'\n'
+  # Unlike the shell's variables, this file has only what the caller has set.
+  while IFS= read -r -d '' entry; do own+=${entry%%=*}$'\n'; done <"/proc/$$/environ"
+  while IFS= read -r -d '' entry; do
+    name=${entry%%=*} daemons+=$entry$'\n'
+    if [[ $own == *$'\n'"$name"$'\n'* && " $daemons_own_variables " != *" $name "* ]]; then
+      continue
+    elif [[ ! $name =~ ^[A-Za-z_][A-Za-z0-9_]*$ ]]; then
+      [[ ! $name =~ ^($server_variables)$ ]] || cannot_restart "a shell cannot pass on its variable $name. Set it for this command, with env"
+    elif [[ ! $name =~ ^(_|PWD|OLDPWD|SHLVL|SHELLOPTS|BASH.*|E?UID|PPID)$ ]]; then
+      variables+=("$entry")
+      [[ ! $name =~ ^($server_variables)$ ]] || kept+=", $name"
+    fi
+  done <"/proc/$pid/environ"
+  while IFS= read -r -d '' entry; do
+    name=${entry%%=*}
+    [[ $name =~ ^($server_variables)$ && $daemons != *$'\n'"$entry"$'\n'* ]] || continue
+    changed+=", $name"
+    case $name in
+      LOG_DIR | JAVA_HOME | CASTELLAN_PID_FILE) variables+=("$name=$(absolute_path "${!name}")") ;;
+    esac
+    [[ $entry != LOG_DIR=?* ]] || can_create "$(absolute_path "$LOG_DIR")" || cannot_restart "LOG_DIR is not writable: $LOG_DIR"
+  done <"/proc/$$/environ"
+  mask=$(sed -n 's/^Umask:[[:space:]]*//p' "/proc/$pid/status")
+}
+
+# as_daemon COMMAND: runs castellan check or start for the new daemon. The variables are exported, because those of env show in ps.
+as_daemon() (
+  set -- "$BASH" "$CASTELLAN_HOME/bin/castellan" "$1" "${restart_files[@]}" ${restart_options[@]+"${restart_options[@]}"}
+  cd "$directory" || exit 1
+  [ -z "$mask" ] || umask "$mask"
+  if [ ${#variables[@]} -gt 0 ]; then
+    # shellcheck disable=SC2086 # A list of names.
+    unset $daemons_own_variables
+    export "${variables[@]}"
+  fi
+  exec "$@"
+)
+
+# Sets pid to the daemon to restart, or to nothing.
+select_for_restart() {
+  select_daemons
+  pid=${selected[0]:-}
+  [ -n "$pid" ] || return 0
+  read_server "$pid"
+  [[ ${#selected[@]} -eq 1 && (${#matching[@]} -eq 1 || -n $server_samples) ]] ||
+    refuse "no daemon has the default files. Run castellan restart with the options of the one that you mean" "${selected[@]}"
+}
+
+restart() {
+  local pid errors status directory=$PWD mask="" kept="" changed="" variables=()
+  select_for_restart
+  if [ -z "$pid" ]; then
+    stop
+    start
+    return
+  fi
+  # Root would otherwise run the server with that user's variables, and leave files that the user cannot write.
+  [[ ! -d /proc/$pid || -O /proc/$pid ]] || cannot_restart "it belongs to another user. Run this command as that user" 1
+  if { : <"/proc/$pid/environ"; } 2>/dev/null; then
+    keep_options
+    keep_files
+    keep_variables
+  elif [ "$server_start" = "$(start_checksum)" ]; then
+    use_given_files
+    restart_options=(${overrides[@]+"${overrides[@]}"})
+  else
+    cannot_restart "its options and variables cannot be read here, and may differ from these. Run castellan stop, and then castellan start"
+  fi
+  errors=$(as_daemon check 2>&1) || {
+    status=$?
+    printf '%s\n' "$errors" >&2
+    cannot_restart "it would not start again" $status
+  }
+  say "restarting pid $pid in $directory: $(daemon_options "$pid")"
+  [ -z "$kept" ] || say "keeping ${kept#, }"
+  [ -z "$changed" ] || say "taking from this shell: ${changed#, }"
+  stop
+  as_daemon start
+}
