@@ -4,8 +4,11 @@ import io.castellan.server.amqp.importer.ImportOptions;
 import io.castellan.server.balance.BalanceOptions;
 import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
+import io.castellan.server.cli.UsageErrors;
+import io.castellan.server.command.ProfileCommand;
 import io.castellan.server.command.TopicCommand;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.console.ConsoleOptions;
 import io.castellan.server.copy.backup.BackupTool;
 import io.castellan.server.copy.backup.RestoreTool;
 import io.castellan.server.copy.mirror.MirrorTool;
@@ -18,13 +21,30 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Finds the command that the arguments name, runs it, and turns its failure into an exit code. */
 public final class CommandTree {
+  /** The commands that {@code bin/castellan} parses itself. */
+  static final List<String> SCRIPT_COMMANDS =
+      List.of(
+          "run",
+          "start",
+          "stop",
+          "restart",
+          "status",
+          "check",
+          "inspect",
+          "accept-loss",
+          "tools",
+          "version",
+          "build",
+          "bench");
+
   private CommandTree() {}
 
   /** Creates only one command, because reading the annotations of all would delay each of them. */
-  private static Object create(String name) {
+  private static Map<String, Supplier<Object>> commands() {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     // Topics, groups and access
     commands.put("topic", TopicCommand::new);
@@ -45,9 +65,23 @@ public final class CommandTree {
     commands.put("remote-orphans", OrphanOptions::new);
     commands.put("import-rabbitmq", ImportOptions::new);
 
-    Supplier<Object> command = commands.get(name);
+    commands.put("console", ConsoleOptions::new); // ConsoleMain runs it.
+    commands.put("profile", ProfileCommand::new);
+    commands.put("completion", CompletionCommand::new);
+    return commands;
+  }
+
+  static List<String> names() {
+    return Stream.concat(SCRIPT_COMMANDS.stream(), commands().keySet().stream()).toList();
+  }
+
+  static Object create(String name) {
+    Supplier<Object> command = commands().get(name);
     if (command == null) {
-      throw new ConfigException("unknown command " + name + ". See castellan --help");
+      throw new ConfigException(
+          name.startsWith("-")
+              ? "Put the command before its options. See castellan --help"
+              : UsageErrors.unknownCommand(name, names()));
     }
     return command.get();
   }

@@ -2,7 +2,9 @@ package io.castellan.server.cli;
 
 import io.castellan.server.logging.LogMessageEscaper;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 
 /**
  * The standard streams of a command. Results go to {@code out}, and everything else to {@code err}.
@@ -16,6 +18,12 @@ public record Terminal(
   /** Returns the streams of a command that has no input. */
   public static Terminal of(PrintStream out, PrintStream err) {
     return new Terminal(InputStream.nullInputStream(), out, err, false, false);
+  }
+
+  /** Returns streams without input that discard all output. */
+  public static Terminal silent() {
+    var nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    return of(nowhere, nowhere);
   }
 
   /** Prints one line of the result. */

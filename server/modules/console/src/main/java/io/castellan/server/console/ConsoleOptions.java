@@ -11,9 +11,6 @@ import io.castellan.server.config.ConsoleClusters;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
-import java.io.OutputStream;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -63,8 +60,8 @@ public final class ConsoleOptions {
 
   /** Parses the arguments as for a user without profiles. */
   public static ConsoleConfig parse(List<String> arguments) {
-    var silent = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
-    return parse(arguments, new Invocation(Terminal.of(silent, silent), Map.of()));
+
+    return parse(arguments, new Invocation(Terminal.silent(), Map.of()));
   }
 
   /**

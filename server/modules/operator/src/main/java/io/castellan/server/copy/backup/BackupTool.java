@@ -91,7 +91,7 @@ public final class BackupTool implements CopyContext.Action {
     if (to == null) { // picocli would require it of the subcommands too.
       throw new ConfigException("--to is required. Run castellan backup --help for the options");
     }
-    servers.resolve(context);
+    servers.resolve(context.call());
     CopyReport report = context.report();
     var policy = new Copier.Policy(false, skipsGaps, rate.bytesPerSecond(), REMEDY);
     long patienceMs = servers.patienceMs();

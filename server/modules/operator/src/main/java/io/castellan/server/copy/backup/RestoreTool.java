@@ -94,7 +94,7 @@ public final class RestoreTool implements CopyContext.Action {
 
   @Override
   public boolean run(CopyContext context) throws IOException, InterruptedException {
-    servers.resolve(context);
+    servers.resolve(context.call());
     CopyReport report = context.report();
     var policy =
         new Copier.Policy(

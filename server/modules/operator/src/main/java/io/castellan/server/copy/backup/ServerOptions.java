@@ -2,6 +2,7 @@ package io.castellan.server.copy.backup;
 
 import io.castellan.server.cli.ClusterOptions;
 import io.castellan.server.cli.ClusterTarget;
+import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.copy.CopyContext;
@@ -9,7 +10,6 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,21 +47,26 @@ final class ServerOptions {
   private @Nullable ClusterTarget target;
 
   /** Finds the brokers. They get no default if the other servers could be another cluster's. */
-  void resolve(CopyContext context) {
+  void resolve(Invocation call) {
     if (zooKeeper != null && zooKeeper.isBlank()) {
       throw new ConfigException("--zookeeper is empty. Is a shell variable not set?");
     }
-    target = cluster.resolve(context.call());
-    List<HostPort> others = new ArrayList<>();
+    target = cluster.resolve(call);
+
     if (amqp != null) {
-      others.add(DefinitionsApi.parse(amqp).address());
+      requireSameCluster(target, List.of(DefinitionsApi.parse(amqp).address()));
     }
     if (zooKeeper != null) {
-      Stream.of(zooKeeper.split("/", 2)[0].split(","))
-          .filter(server -> !server.isBlank())
-          .forEach(
-              server -> others.add(HostPort.parse("--zookeeper", server.strip(), ZOOKEEPER_PORT)));
+      requireSameCluster(
+          target,
+          Stream.of(zooKeeper.split("/", 2)[0].split(","))
+              .filter(server -> !server.isBlank())
+              .map(server -> HostPort.parse("--zookeeper", server.strip(), ZOOKEEPER_PORT))
+              .toList());
     }
+  }
+
+  private static void requireSameCluster(ClusterTarget target, List<HostPort> others) {
     boolean guessed =
         switch (target.source()) {
           case ADDRESS, FILE -> false;

@@ -1,0 +1,70 @@
+package io.castellan.server.cli;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.logging.LogMessageEscaper;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The ways to give a command a password. None puts it into the process list. */
+public final class PasswordOptions {
+  private static final int MAX_BYTES = 16 << 10;
+
+  @Option(
+      names = "--password-file",
+      paramLabel = "FILE",
+      description = "Read the password from this file")
+  @Nullable Path file;
+
+  @Option(
+      names = "--password-stdin",
+      arity = "0",
+      description = "Read the password from standard input")
+  boolean stdin;
+
+  public boolean isGiven() {
+    return file != null || stdin;
+  }
+
+  /** Returns the password without its line break. Without an option, it asks on the terminal. */
+  public String read(Terminal terminal, String user) throws IOException {
+    String password;
+    if (file != null && stdin) {
+      throw new ConfigException("Give either --password-file or --password-stdin");
+    } else if (file != null) {
+      try (InputStream in = Files.newInputStream(file)) {
+        password = line(in);
+      } catch (IOException e) { // Its message has the name, which may be the password itself.
+        throw new ConfigException("The file of --password-file does not exist or cannot be read");
+      }
+    } else {
+      password = stdin && !terminal.interactive() ? line(terminal.in()) : ask(terminal, user);
+    }
+    if (!password.matches("[^\\r\\n\\x00\\ufffd]+")) {
+      throw new ConfigException("The password must be one line of UTF-8 text, and not empty");
+    }
+    return password;
+  }
+
+  private static String line(InputStream in) throws IOException {
+    byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+    if (bytes.length > MAX_BYTES) {
+      throw new ConfigException("The password is longer than " + MAX_BYTES + " bytes");
+    }
+    return new String(bytes, StandardCharsets.UTF_8).replaceAll("^\\ufeff|\\r?\\n\\z", "");
+  }
+
+  private static String ask(Terminal terminal, String user) {
+    Console console = terminal.interactive() && terminal.displayed() ? System.console() : null;
+    if (console == null) {
+      throw new ConfigException("Without a terminal, give --password-file or --password-stdin");
+    }
+    char[] typed = console.readPassword("Password for %s: ", LogMessageEscaper.escape(user));
+    return typed == null ? "" : new String(typed);
+  }
+}
