@@ -5,6 +5,7 @@ import io.castellan.server.config.HostPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Model.CommandSpec;
@@ -55,7 +56,8 @@ public final class CommandLineParser {
     new CommandLine(CommandSpec.create().name("castellan")).addSubcommand(command);
     addHelp(command);
     boolean lenient = LENIENT.contains(command.getCommandName());
-    return command
+    command
+        .getParent()
         .setExpandAtFiles(false)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setAllowSubcommandsAsOptionParameters(true)
@@ -63,6 +65,7 @@ public final class CommandLineParser {
         .setOverwrittenOptionsAllowed(lenient)
         .setPosixClusteredShortOptionsAllowed(!lenient)
         .setEndOfOptionsDelimiter(lenient ? "\0" : "--"); // No argument can hold a zero.
+    return command;
   }
 
   /**
@@ -78,7 +81,10 @@ public final class CommandLineParser {
             && !command.getCommandName().equals("lag")
             && (arguments.contains("--help") || arguments.contains("-h"));
     try {
-      ParseResult result = command.parseArgs(arguments.toArray(String[]::new));
+      String[] words =
+          Stream.concat(Stream.of(command.getCommandName()), arguments.stream())
+              .toArray(String[]::new);
+      ParseResult result = command.getParent().parseArgs(words).subcommand();
       for (; result.hasSubcommand(); result = result.subcommand()) {
         help |= result.isUsageHelpRequested();
         CommandLine child = result.subcommand().commandSpec().commandLine();

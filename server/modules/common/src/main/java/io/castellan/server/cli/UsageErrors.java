@@ -58,7 +58,7 @@ public final class UsageErrors {
     }
     return message
         .replaceFirst("(?s)should be specified without .*", "takes no value")
-        .replaceFirst("(?s) but (found|got) .*", "");
+        .replaceFirst("(?s) (but found|but got|while processing) .*", "");
   }
 
   private static String unexpected(CommandLine command, String word) {
