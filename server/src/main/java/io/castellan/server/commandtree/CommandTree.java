@@ -7,6 +7,9 @@ import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.UsageErrors;
 import io.castellan.server.command.ProfileCommand;
 import io.castellan.server.command.TopicCommand;
+import io.castellan.server.command.records.ConsumeCommand;
+import io.castellan.server.command.records.ProduceCommand;
+import io.castellan.server.command.records.SchemaCommand;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.console.ConsoleOptions;
 import io.castellan.server.copy.backup.BackupTool;
@@ -50,6 +53,9 @@ public final class CommandTree {
     commands.put("topic", TopicCommand::new);
 
     // Records and schemas
+    commands.put("produce", ProduceCommand::new);
+    commands.put("consume", ConsumeCommand::new);
+    commands.put("schema", SchemaCommand::new);
 
     // Health
 

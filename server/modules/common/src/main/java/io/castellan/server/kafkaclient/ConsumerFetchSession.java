@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.function.BiFunction;
 
 /**
- * A {@code read_committed} fetch session with one broker (KIP-227), whose requests name only the
- * partitions that have changed. One call may be in flight, and a failed one ends the session.
+ * A consumer's fetch session with one broker (KIP-227), whose requests name only the partitions
+ * that have changed. One call may be in flight, and a failed one ends the session.
  */
 public final class ConsumerFetchSession {
   /**
@@ -23,9 +23,14 @@ public final class ConsumerFetchSession {
    */
   public record Place(Uuid topicId, int leaderEpoch, long offset) {}
 
+  private final boolean readCommitted;
   private Map<PartitionId, Place> known = Map.of();
   private int id;
   private int epoch;
+
+  public ConsumerFetchSession(boolean readCommitted) {
+    this.readCommitted = readCommitted;
+  }
 
   /**
    * Returns the next call, whose result has the partitions with news.
@@ -76,7 +81,7 @@ public final class ConsumerFetchSession {
             waitMs,
             /* minBytes= */ 1,
             maxBytes,
-            /* isolationLevel= */ (byte) 1,
+            /* isolationLevel= */ (byte) (readCommitted ? 1 : 0),
             id,
             epoch,
             topics,

@@ -3,6 +3,7 @@ package io.castellan.server.kafkaclient;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.InitProducerId;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
@@ -190,7 +191,8 @@ public final class TopicCalls {
         .toList();
   }
 
-  private static Fetched copyPartition(Fetch.Response.PartitionData data) {
+  /** Like {@link #copy}, for one partition. */
+  public static Fetched copyPartition(Fetch.Response.PartitionData data) {
     ErrorCode error = ErrorCode.forCode(data.errorCode());
     return new Fetched(
         data.partitionIndex(),
@@ -200,6 +202,13 @@ public final class TopicCalls {
             ? Unpooled.wrappedBuffer(ByteBufUtil.getBytes(records.buffer()))
             : Unpooled.EMPTY_BUFFER,
         Objects.requireNonNullElse(data.abortedTransactions(), List.of()));
+  }
+
+  /** Asks any broker for the id of an idempotent producer without transactions. */
+  public static KafkaCall<?, InitProducerId.Response> initProducerId() {
+    return KafkaCall.of(
+        new InitProducerId.Request(null, Integer.MAX_VALUE, -1, (short) -1),
+        InitProducerId.Response.class);
   }
 
   /** Appends one batch with {@code acks=all}. The connection consumes and releases the buffer. */

@@ -183,7 +183,7 @@ public final class ClusterSource implements BatchSource {
     ranges.forEach((id, range) -> places.put(id, place(id, range)));
     var call =
         sessions
-            .computeIfAbsent(broker, key -> new ConsumerFetchSession())
+            .computeIfAbsent(broker, key -> new ConsumerFetchSession(true))
             .next(
                 places,
                 maxBytes,

@@ -14,7 +14,7 @@ public final class FilterCandidate {
   private final Field value;
 
   /** The key or the value. */
-  static final class Field {
+  public static final class Field {
     private final @Nullable ByteBuf bytes;
     private @Nullable Supplier<@Nullable Decoded> decoder;
     private @Nullable Decoded decoded;
@@ -24,12 +24,17 @@ public final class FilterCandidate {
       this.decoder = decoder;
     }
 
-    @Nullable ByteBuf bytes() {
+    public @Nullable ByteBuf bytes() {
       return bytes;
     }
 
+    /** Returns whether anything has asked for its decoded form. */
+    public boolean wasExamined() {
+      return decoder == null;
+    }
+
     /** Returns null if there is nothing to decode. */
-    @Nullable Decoded result() {
+    public @Nullable Decoded result() {
       if (decoder != null) {
         decoded = decoder.get();
         decoder = null;
@@ -57,19 +62,19 @@ public final class FilterCandidate {
     value = new Field(record.value(), () -> decoder.value(StoredFields.of(record)));
   }
 
-  int partition() {
+  public int partition() {
     return partition;
   }
 
-  Record record() {
+  public Record record() {
     return record;
   }
 
-  Field key() {
+  public Field key() {
     return key;
   }
 
-  Field value() {
+  public Field value() {
     return value;
   }
 }

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * only its own record.
  */
 public final class RecordDecoder {
+  /** The format of the records that a coordinator has written. */
+  public static final String INTERNAL_FORMAT = "Kafka";
+
   public static final String NOT_DECODED =
       "Some records are not decoded, so a filter may miss them. ";
 
@@ -98,12 +101,12 @@ public final class RecordDecoder {
   }
 
   /** Returns the first reason in {@link #warnings}, or null. */
-  @Nullable String registryFailure() {
+  public @Nullable String registryFailure() {
     return warnings.isEmpty() ? null : warnings.iterator().next();
   }
 
   /** Returns the name of the Protobuf message in a field, or null. */
-  @Nullable String messageName(ByteBuf bytes, @Nullable ByteBuf idHeader) {
+  public @Nullable String messageName(ByteBuf bytes, @Nullable ByteBuf idHeader) {
     Framed framed = unframe(bytes, idHeader);
     ParsedSchema schema = framed == null ? null : lookUp(framed.id());
     return framed == null || schema == null ? null : schema.messageName(framed.payload());
@@ -153,7 +156,7 @@ public final class RecordDecoder {
       return Decoded.of(format.label(), scalar(format, bytes), null);
     }
     if (InternalTopics.isCoordinators(topic)) {
-      return read("Kafka", null, size, () -> internal.apply(bytes));
+      return read(INTERNAL_FORMAT, null, size, () -> internal.apply(bytes));
     }
     Framed framed = unframe(bytes, idHeader);
     if (framed != null) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
+import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /** Tells text from binary data. */
@@ -35,5 +36,30 @@ public final class RecordText {
     return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), text, whole).isError()
         ? null
         : text.flip().toString();
+  }
+
+  /** Returns false if a text has half of a surrogate pair, as an escape in JSON can. */
+  public static boolean isUnicode(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))
+          && Character.isBmpCodePoint(text.codePointAt(i++))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns the same JSON in a form that UTF-8 can encode. */
+  public static String escapeSurrogates(String json) {
+    if (isUnicode(json)) {
+      return json;
+    }
+    StringBuilder escaped = new StringBuilder();
+    for (int i = 0; i < json.length(); i++) {
+      char c = json.charAt(i);
+      escaped.append(
+          Character.isSurrogate(c) ? "\\u" + HexFormat.of().toHexDigits(c) : String.valueOf(c));
+    }
+    return escaped.toString();
   }
 }

@@ -83,16 +83,7 @@ public final class RegistryClient {
   }
 
   public List<String> subjects() {
-    return subjects(false);
-  }
-
-  /** Returns the subjects, optionally with the soft-deleted ones. */
-  public List<String> subjects(boolean deleted) {
-    return call(deleted ? "/subjects?deleted=true" : "/subjects", null)
-        .valueStream()
-        .map(JsonNode::asText)
-        .sorted()
-        .toList();
+    return call("/subjects", null).valueStream().map(JsonNode::asText).sorted().toList();
   }
 
   public List<Integer> versions(String subject) {
@@ -109,6 +100,19 @@ public final class RegistryClient {
         call(path("subjects", subject, "versions", number == null ? "latest" : number), null);
     return new Version(
         subject, found.path("version").asInt(), found.path("id").asInt(), schemaText(found));
+  }
+
+  /** Returns null if the subject has no version. */
+  public @Nullable Version findLatest(String subject) {
+    try {
+      return version(subject, null);
+    } catch (OperationException e) {
+      if (e.status() != 404) {
+        throw e;
+      }
+      subjects(); // A URL with a wrong path gets 404 for everything.
+      return null;
+    }
   }
 
   /** Returns the level that applies to a subject, or the global one for null. */

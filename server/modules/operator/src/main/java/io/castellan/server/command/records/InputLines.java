@@ -1,0 +1,112 @@
+package io.castellan.server.command.records;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.text.NumberAndTimeFormatter;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Splits a stream into lines of bytes. Another thread reads ahead, so that the caller can work
+ * while no input arrives.
+ */
+final class InputLines implements AutoCloseable {
+  private static final int CHUNK_BYTES = 256 << 10;
+
+  private final InputStream in;
+  private final BoundedWorkerPool reader = new BoundedWorkerPool("input", 1, 1);
+  private CompletableFuture<Integer> reading;
+  private byte[] chunk = new byte[CHUNK_BYTES];
+  private byte[] spare = new byte[CHUNK_BYTES];
+  private ByteBuf unread = Unpooled.EMPTY_BUFFER;
+
+  /** The start of a line that continues in the next chunk. */
+  private ByteArrayOutputStream partial = new ByteArrayOutputStream();
+
+  private boolean ended;
+
+  InputLines(InputStream in) {
+    this.in = in;
+    reading = readInto(spare);
+  }
+
+  /**
+   * Waits for more input, once {@link #next} has returned null. Returns false after the timeout.
+   */
+  boolean await(long timeoutMs) throws IOException, InterruptedException {
+    int count;
+    try {
+      count = reading.get(timeoutMs, TimeUnit.MILLISECONDS);
+    } catch (TimeoutException e) {
+      return false;
+    } catch (ExecutionException e) {
+      throw new IOException(
+          "Cannot read the input: " + requireNonNull(e.getCause()).getMessage() + ".", e);
+    }
+    ended = count < 0;
+    if (!ended) {
+      byte[] filled = spare;
+      spare = chunk;
+      chunk = filled;
+      unread = Unpooled.wrappedBuffer(chunk).writerIndex(count);
+      reading = readInto(spare);
+    }
+    return true;
+  }
+
+  /** Returns the next line without its line feed, or null if none has arrived in full. */
+  byte @Nullable [] next() throws IOException {
+    int start = unread.readerIndex();
+    int found = unread.bytesBefore((byte) '\n');
+    int length = found < 0 ? unread.readableBytes() : found;
+    unread.skipBytes(found < 0 ? length : length + 1);
+    if (found >= 0 && partial.size() == 0) {
+      return Arrays.copyOfRange(chunk, start, start + length);
+    } else if (partial.size() + length > RecordOptions.MAX_TEXT_BYTES) {
+      throw new IOException(
+          "It is longer than "
+              + NumberAndTimeFormatter.bytes((long) RecordOptions.MAX_TEXT_BYTES)
+              + ", the limit for this heap (-Xmx in CASTELLAN_OPTS).");
+    }
+    partial.write(chunk, start, length);
+    if (found < 0 && (!ended || partial.size() == 0)) {
+      return null;
+    }
+    byte[] line = partial.toByteArray();
+    partial = new ByteArrayOutputStream();
+    return line;
+  }
+
+  boolean hasEnded() {
+    return ended;
+  }
+
+  private CompletableFuture<Integer> readInto(byte[] buffer) {
+    var count = new CompletableFuture<Integer>();
+    reader.tryExecute(
+        () -> {
+          try {
+            count.complete(in.read(buffer));
+          } catch (IOException | RuntimeException e) {
+            count.completeExceptionally(e);
+          }
+        });
+    return count;
+  }
+
+  /** Does not wait for the thread, as nothing interrupts a read of standard input. */
+  @Override
+  public void close() {
+    reader.shutdown();
+  }
+}

@@ -1,0 +1,258 @@
+package io.castellan.server.command.records;
+
+import static io.castellan.server.command.records.RecordOptions.refuseIf;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.RecordHeader;
+import io.castellan.server.cli.ClusterTarget;
+import io.castellan.server.cli.CommandAction;
+import io.castellan.server.cli.Invocation;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.records.OutgoingRecord;
+import io.castellan.server.ops.records.TopicLeaders;
+import io.castellan.server.ops.records.TopicWriter;
+import io.castellan.server.ops.schemas.RegistryClient;
+import io.castellan.server.ops.topics.InternalTopics;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code castellan produce}. */
+@Command(
+    name = "produce",
+    description = "Send each line of standard input to a topic",
+    sortOptions = false)
+public final class ProduceCommand implements CommandAction {
+  /** When the input pauses for this long, what has been read is sent. */
+  private static final long PAUSE_MS = 5;
+
+  @Parameters(paramLabel = "TOPIC", description = "An existing topic")
+  String topic = "";
+
+  @Option(
+      names = {"-k", "--key"},
+      paramLabel = "KEY",
+      description = "The key of every record")
+  @Nullable String key;
+
+  @Option(
+      names = {"-H", "--header"},
+      paramLabel = "NAME=VALUE",
+      description = "A header for every record. May be repeated")
+  List<String> headerTexts = new ArrayList<>();
+
+  @Option(
+      names = {"-p", "--partition"},
+      paramLabel = "PARTITION",
+      description = "The partition of every record (default: by the key, as in Java's producer)")
+  @Nullable Integer partition;
+
+  @Option(
+      names = "--repartition",
+      description = "With --json, ignore the partitions that the lines name")
+  boolean repartition;
+
+  @Option(
+      names = {"-z", "--compression"},
+      paramLabel = "CODEC",
+      description = "none (the default), gzip, snappy, lz4 or zstd")
+  Compression compression = Compression.NONE;
+
+  @Option(
+      names = "--key-subject",
+      paramLabel = "SUBJECT",
+      description =
+          "Encode keys with this subject's latest schema (default for the format schema: TOPIC-key)")
+  @Nullable String keySubject;
+
+  @Option(
+      names = "--key-schema-id",
+      paramLabel = "ID",
+      description = "Encode keys with this schema")
+  @Nullable Integer keySchemaId;
+
+  @Option(
+      names = "--key-message",
+      paramLabel = "NAME",
+      description = "The full name of the keys' Protobuf message (default: the first)")
+  @Nullable String keyMessage;
+
+  @Option(
+      names = "--value-subject",
+      paramLabel = "SUBJECT",
+      description =
+          "Encode values with this subject's latest schema (default for the format schema: TOPIC-value)")
+  @Nullable String valueSubject;
+
+  @Option(
+      names = "--value-schema-id",
+      paramLabel = "ID",
+      description = "Encode values with this schema")
+  @Nullable Integer valueSchemaId;
+
+  @Option(
+      names = "--value-message",
+      paramLabel = "NAME",
+      description = "The full name of the values' Protobuf message (default: the first)")
+  @Nullable String valueMessage;
+
+  @Mixin RecordOptions options = new RecordOptions();
+  @Mixin RegistryOptions servers = new RegistryOptions();
+
+  private interface LineParser {
+    OutgoingRecord parse(long number, byte[] line, long nowMs) throws IOException;
+  }
+
+  @Override
+  public int run(Invocation call) throws InterruptedException {
+    options.validate(List.of(topic));
+    var keyChoice =
+        new FieldEncoder.Choice("key", options.keyFormat, keySubject, keySchemaId, keyMessage);
+    var valueChoice =
+        new FieldEncoder.Choice(
+            "value", options.valueFormat, valueSubject, valueSchemaId, valueMessage);
+    boolean linesHaveKeys = options.json || options.separator != null;
+    refuseIf(key != null && linesHaveKeys, "--key cannot be used with --key-separator or --json");
+    refuseIf(
+        keyChoice.format() != null && key == null && !linesHaveKeys,
+        "The records have no keys to encode. Add --key, --key-separator or --json");
+    refuseIf(repartition && !options.json, "--repartition needs --json");
+    refuseIf(partition != null && partition < 0, "--partition must not be negative");
+    refuseIf(
+        InternalTopics.isBrokers(topic),
+        "Cannot produce to " + topic + ", in which the brokers store their own state");
+    List<RecordHeader> headers = headerTexts.stream().map(ProduceCommand::header).toList();
+
+    TopicLeaders leaders = options.leaders(call, servers.cluster(call), List.of(topic));
+    if (partition != null) {
+      leaders.require(topic, partition);
+    }
+    Supplier<RegistryClient> registry = () -> servers.require(call).client();
+    var keys = new FieldEncoder(keyChoice, topic, registry);
+    var values = new FieldEncoder(valueChoice, topic, registry);
+    LineParser parser =
+        options.json
+            ? jsonParser(new JsonRecordParser(keys, values, registry), headers)
+            : textParser(keys, values, headers);
+    var writer = new TopicWriter(leaders, topic, compression);
+    if (call.terminal().interactive()) {
+      call.terminal().notice("Type one record on each line, and end with Ctrl-D.");
+    }
+    send(call.terminal().in(), parser, writer);
+    TopicWriter.Outcome outcome = writer.finish();
+    call.terminal().notice(report(outcome, servers.target(call)));
+    return outcome.failure() == null ? 0 : 1;
+  }
+
+  private static void send(InputStream in, LineParser parser, TopicWriter writer)
+      throws InterruptedException {
+    long number = 1;
+    try (var lines = new InputLines(in)) {
+      while (!lines.hasEnded() && !writer.hasFailed()) {
+        boolean arrived = lines.await(writer.isIdle() ? Long.MAX_VALUE : PAUSE_MS);
+        if (!lines.hasEnded()) {
+          writer.poll(!arrived);
+        }
+        long nowMs = System.currentTimeMillis();
+        for (byte[] line; !writer.hasFailed() && (line = lines.next()) != null; number++) {
+          writer.add(parser.parse(number, line, nowMs));
+        }
+      }
+    } catch (IOException | OperationException | ClusterException | ConfigException e) {
+      writer.fail(number, String.valueOf(e.getMessage()));
+    }
+  }
+
+  private LineParser textParser(
+      FieldEncoder keys, FieldEncoder values, List<RecordHeader> headers) {
+    String keyText = key;
+    byte[] fixedKey =
+        keyText == null ? null : RecordOptions.argument(() -> keys.encode(keyText, null));
+    byte[] separator = options.separatorBytes();
+    byte[] nullMarker = options.nullMarker == null ? null : options.nullMarker.getBytes(UTF_8);
+    return (number, line, nowMs) -> {
+      byte[] encodedKey = fixedKey;
+      byte[] value = line;
+      if (separator != null) {
+        int at = indexOf(separator, line);
+        byte[] first = Arrays.copyOf(line, at);
+        encodedKey = Arrays.equals(first, nullMarker) ? null : keys.encode(first);
+        value = Arrays.copyOfRange(line, at + separator.length, line.length);
+      }
+      return new OutgoingRecord(
+          number,
+          partition,
+          nowMs,
+          encodedKey,
+          Arrays.equals(value, nullMarker) ? null : values.encode(value),
+          headers);
+    };
+  }
+
+  private LineParser jsonParser(JsonRecordParser json, List<RecordHeader> headers) {
+    return (number, line, nowMs) -> {
+      OutgoingRecord read = json.parse(number, line, nowMs);
+      read.headers().addAll(headers);
+      return new OutgoingRecord(
+          number,
+          partition != null || repartition ? partition : read.partition(),
+          read.timestampMs(),
+          read.key(),
+          read.value(),
+          read.headers());
+    };
+  }
+
+  private static int indexOf(byte[] separator, byte[] line) {
+    for (int at = 0; at + separator.length <= line.length; at++) {
+      if (line[at] == separator[0]
+          && Arrays.equals(line, at, at + separator.length, separator, 0, separator.length)) {
+        return at;
+      }
+    }
+    throw OperationException.badRequest("It has no key separator.");
+  }
+
+  private static RecordHeader header(String text) {
+    int equals = text.indexOf('=');
+    refuseIf(equals < 1, "--header must be NAME=VALUE");
+    return new RecordHeader(text.substring(0, equals), text.substring(equals + 1).getBytes(UTF_8));
+  }
+
+  private String report(TopicWriter.Outcome outcome, ClusterTarget target) {
+    String sent =
+        "Sent "
+            + outcome.sent()
+            + (outcome.sent() == 1 ? " record" : " records")
+            + " to "
+            + topic
+            + " on "
+            + target;
+    TopicWriter.Failure failure = outcome.failure();
+    if (failure == null) {
+      return sent + ".";
+    }
+    long later = outcome.sent() - (failure.line() - 1);
+    return "Line "
+        + failure.line()
+        + ": "
+        + failure.reason()
+        + (failure.reason().endsWith(".") ? " " : ". ")
+        + sent
+        + (later > 0 ? ", " + later + " of them from later lines." : ".")
+        + (outcome.inDoubt() > 0
+            ? " Up to " + outcome.inDoubt() + " more may have been written."
+            : "");
+  }
+}

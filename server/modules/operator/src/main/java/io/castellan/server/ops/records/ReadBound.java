@@ -1,0 +1,65 @@
+package io.castellan.server.ops.records;
+
+import io.castellan.kafka.protocol.record.Record;
+import io.castellan.server.ops.OffsetTimestampParser;
+import io.castellan.server.ops.OperationException;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** A place in each partition, as a user names it. */
+public record ReadBound(Kind kind, long value) {
+  public static final ReadBound START = new ReadBound(Kind.START, 0);
+  public static final ReadBound END = new ReadBound(Kind.END, 0);
+
+  private static final Pattern AGE = Pattern.compile("-?(\\d{1,9})(ms|s|m|h|d)");
+
+  /** What the value is. */
+  public enum Kind {
+    START,
+    END,
+    OFFSET,
+    TIME
+  }
+
+  /**
+   * Parses {@code start}, {@code end}, an offset, an ISO 8601 time, {@code @MILLIS}, or an age such
+   * as {@code 15m}.
+   */
+  public static ReadBound parse(String option, String text, long nowMs) {
+    Matcher age = AGE.matcher(text);
+    if (text.matches("start|earliest|beginning")) {
+      return START;
+    } else if (text.matches("end|latest")) {
+      return END;
+    } else if (text.matches("\\d{1,18}")) {
+      return new ReadBound(Kind.OFFSET, Long.parseLong(text));
+    } else if (age.matches()) {
+      TimeUnit unit =
+          switch (age.group(2)) {
+            case "ms" -> TimeUnit.MILLISECONDS;
+            case "s" -> TimeUnit.SECONDS;
+            case "m" -> TimeUnit.MINUTES;
+            case "h" -> TimeUnit.HOURS;
+            default -> TimeUnit.DAYS;
+          };
+      return new ReadBound(
+          Kind.TIME, Math.max(0, nowMs - unit.toMillis(Long.parseLong(age.group(1)))));
+    }
+    try {
+      return new ReadBound(Kind.TIME, OffsetTimestampParser.parse(text.replaceFirst("^@", "")));
+    } catch (OperationException e) {
+      throw OperationException.badRequest(
+          option
+              + " must be start, end, an offset, a time such as 2025-01-31T14:30:00Z or @1738333800000, or an age such as 15m.");
+    }
+  }
+
+  /**
+   * Returns whether a record lies before this place. Timestamps need not ascend with the offsets.
+   */
+  public boolean follows(Record record) {
+    return (kind == Kind.OFFSET && record.offset() < value)
+        || (kind == Kind.TIME && record.timestamp() < value);
+  }
+}

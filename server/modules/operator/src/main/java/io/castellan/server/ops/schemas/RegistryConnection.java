@@ -1,0 +1,176 @@
+package io.castellan.server.ops.schemas;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HttpUrl;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.config.SchemaRegistryConfig;
+import io.castellan.server.http.AuthorizationHeader;
+import io.castellan.server.http.HttpApi;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.tls.TlsContext;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** A command's way to a schema registry, from the keys of Confluent's clients. Not thread-safe. */
+public final class RegistryConnection {
+  public static final String URL_KEY = "schema.registry.url";
+
+  private static final String PREFIX = "schema.registry.";
+  private static final int TIMEOUT_MS = 30_000;
+  private static final Pattern LISTENER = Pattern.compile("(https?://)?(.*):(\\d+)");
+
+  /** The nodes of one registry, the one that responded last first. */
+  private final List<RemoteRegistry> nodes;
+
+  private final String authorization;
+  private final RegistryClient client;
+
+  /** Creates a connection without sending anything. */
+  public RegistryConnection(List<HttpUrl> urls, Map<String, String> properties) {
+    Map<String, String> own = new HashMap<>();
+    properties.forEach(
+        (key, value) -> {
+          if (key.startsWith(PREFIX)) {
+            own.put(key.substring(PREFIX.length()), value);
+          }
+        });
+    TlsContext tls =
+        urls.stream().anyMatch(HttpUrl::secure)
+                && own.keySet().stream().anyMatch(key -> key.startsWith("ssl."))
+            ? TlsContext.open(KafkaClientSecurityConfig.readTls(own))
+            : null;
+    nodes =
+        new ArrayList<>(
+            urls.stream().map(url -> new RemoteRegistry(url, tls, TIMEOUT_MS)).toList());
+    properties.forEach(own::putIfAbsent);
+    String userInfo = own.getOrDefault("basic.auth.user.info", "");
+    String token = own.getOrDefault("bearer.auth.token", "");
+    authorization =
+        !userInfo.isEmpty()
+            ? AuthorizationHeader.basic(userInfo)
+            : token.isEmpty() ? "" : "Bearer " + token;
+    client = new RegistryClient(this::send);
+  }
+
+  /**
+   * Parses URLs with commas between them. An error does not quote them, as they may have a
+   * password.
+   */
+  public static List<HttpUrl> parseUrls(String setting, String list) {
+    List<HttpUrl> urls = new ArrayList<>();
+    for (String text : list.split(",", -1)) {
+      HttpUrl url;
+      try {
+        url = HttpUrl.of(new URI(text.strip()));
+      } catch (URISyntaxException e) {
+        url = null;
+      }
+      if (url == null) {
+        throw new ConfigException(
+            setting + " must be one or more URLs, such as https://registry.example.com:8081");
+      }
+      urls.add(url);
+    }
+    return urls;
+  }
+
+  /**
+   * Returns the registry that a broker on this machine says it runs, or null. A loopback address
+   * may be a tunnel, with another cluster's registry on the port that the broker names, so the
+   * cluster ids must agree.
+   */
+  public static @Nullable RegistryConnection findLocal(
+      ClusterClient cluster, Map<String, String> properties) {
+    Metadata.Response metadata = cluster.metadata(List.of());
+    for (var broker : metadata.brokers()) {
+      var call =
+          ConfigCalls.describe(
+              ConfigTarget.broker(broker.nodeId()), List.of(SchemaRegistryConfig.LISTENER));
+      String listeners;
+      try {
+        listeners =
+            cluster.send(broker.nodeId(), call).value(SchemaRegistryConfig.LISTENER).orElse("");
+      } catch (ClusterException down) {
+        continue;
+      }
+      for (String listener : listeners.split(",", -1)) {
+        Matcher parts = LISTENER.matcher(listener.strip());
+        if (!parts.matches()) {
+          continue;
+        }
+        String host =
+            parts.group(2).matches("|0\\.0\\.0\\.0|\\[::]") ? "localhost" : parts.group(2);
+        if (isLoopback(host)) {
+          String url =
+              Objects.requireNonNullElse(parts.group(1), "http://") + host + ":" + parts.group(3);
+          var registry =
+              new RegistryConnection(parseUrls(SchemaRegistryConfig.LISTENER, url), properties);
+          return registry.client.clusterId().equals(metadata.clusterId()) ? registry : null;
+        }
+      }
+    }
+    return null;
+  }
+
+  /** Returns whether a host is this machine, without asking DNS. */
+  public static boolean isLoopback(String host) {
+    return host.equalsIgnoreCase("localhost") || HttpApi.clientAddress(host).isLoopbackAddress();
+  }
+
+  public RegistryClient client() {
+    return client;
+  }
+
+  private HttpApi.Response send(String method, String path, String body) {
+    for (int left = nodes.size() - 1; ; left--) {
+      try {
+        HttpApi.Response response =
+            nodes.get(0).call(new HttpApi.Request(method, path, authorization, null, body));
+        if (response.status() == 401) {
+          throw OperationException.unauthenticated(
+              "The schema registry at "
+                  + this
+                  + (authorization.isEmpty() ? " needs a login" : " rejected the login")
+                  + ". Set basic.auth.user.info or bearer.auth.token beside "
+                  + URL_KEY
+                  + " in the profile.");
+        } else if (response.status() < 500 || left == 0) {
+          return response;
+        }
+      } catch (IOException e) {
+        if (left == 0) {
+          throw OperationException.unavailable(
+              "The schema registry did not respond ("
+                  + e.getMessage()
+                  + "). "
+                  + (e.getCause() instanceof SSLException
+                      ? "Check the schema.registry.ssl keys of the profile."
+                      : "Check its address, and whether it uses http or https."));
+        }
+      }
+      Collections.rotate(nodes, -1);
+    }
+  }
+
+  /** Names the registry, without secrets. */
+  @Override
+  public String toString() {
+    return nodes.get(0).url().toString();
+  }
+}
