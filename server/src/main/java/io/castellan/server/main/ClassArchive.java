@@ -6,6 +6,9 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.ClassArchiveServerLauncher;
 import io.castellan.server.Node;
+import io.castellan.server.cli.Profiles;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
@@ -56,6 +59,7 @@ public final class ClassArchive {
       ClassArchiveZooKeeperWorkload.run(transport, HOST, zooKeeperPort, repetitions);
       Uuid topicId = new ClassArchiveKafkaWorkload(client).run(repetitions);
       new ClassArchiveGroupWorkload(client).run(topicId);
+      runCommands(dir, kafkaPort);
     }
     Map<String, String> kraft =
         Map.of(
@@ -103,6 +107,18 @@ public final class ClassArchive {
                 "zookeeper.connect=" + HOST + ":" + zooKeeperPort));
     return ClassArchiveServerLauncher.start(
         List.of("--zoo-cfg", zooCfg.toString(), "--server-properties", properties.toString()));
+  }
+
+  /** The commands use the same archive. */
+  private static void runCommands(Path dir, int port) throws IOException, InterruptedException {
+    Map<String, String> environment =
+        Map.of("XDG_CONFIG_HOME", dir.toString(), Profiles.VARIABLE, "training");
+    new Profiles(environment).replace("training", Map.of("bootstrap.servers", HOST + ":" + port));
+    for (String line : List.of("topic list", "topic list --json")) {
+      if (CommandTree.run(List.of(line.split(" ")), Terminal.silent(), environment) != 0) {
+        throw new IllegalStateException("castellan " + line + " failed");
+      }
+    }
   }
 
   static void check(ApiKey api, short errorCode) {

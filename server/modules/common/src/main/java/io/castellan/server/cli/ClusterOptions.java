@@ -1,6 +1,6 @@
 package io.castellan.server.cli;
 
-import io.castellan.server.cli.ClusterChoice.Argument;
+import io.castellan.server.cli.ClusterArguments.Argument;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -39,9 +39,9 @@ public final class ClusterOptions {
   }
 
   /** Returns the choice that these values of the three options make. */
-  public static ClusterChoice choice(
+  public static ClusterArguments choice(
       @Nullable String servers, @Nullable String config, @Nullable String profile) {
-    return new ClusterChoice(
+    return new ClusterArguments(
         new Argument("--bootstrap-server", servers),
         new Argument("--command-config", config),
         new Argument("--profile", profile));

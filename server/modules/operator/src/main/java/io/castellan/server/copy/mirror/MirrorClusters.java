@@ -1,7 +1,7 @@
 package io.castellan.server.copy.mirror;
 
-import io.castellan.server.cli.ClusterChoice;
-import io.castellan.server.cli.ClusterChoice.Argument;
+import io.castellan.server.cli.ClusterArguments;
+import io.castellan.server.cli.ClusterArguments.Argument;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyContext;
@@ -61,7 +61,7 @@ final class MirrorClusters {
       @Nullable String profile,
       CopyContext context) {
     var choice =
-        new ClusterChoice(
+        new ClusterArguments(
             new Argument(side, servers),
             new Argument(side + "-config", config),
             new Argument(side + "-profile", profile));

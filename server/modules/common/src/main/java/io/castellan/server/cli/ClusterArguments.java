@@ -9,7 +9,6 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * What a command line says about one cluster, and the rules that make a target of it. No default
  * replaces what the user gave, and a profile's login goes only to that profile's cluster.
  */
-public record ClusterChoice(Argument servers, Argument config, Argument profile) {
+public record ClusterArguments(Argument servers, Argument config, Argument profile) {
   private static final String LOCAL = "localhost:9092";
 
   /** The keys with which other programs' files name a cluster. */
@@ -105,19 +104,11 @@ public record ClusterChoice(Argument servers, Argument config, Argument profile)
           listed(file, client), client.security(), client.values(), file.toString(), Source.FILE);
     }
     String remedy = ". Set %s there, or add %s".formatted(SERVERS, servers.option);
-    client
-        .values()
-        .forEach(
-            (key, value) -> {
-              if (key.matches(ADDRESS_KEYS) || SERVERS.equals(ClientProperties.intendedKey(key))) {
-                throw new ConfigException(file + " has " + key + " but no " + SERVERS + remedy);
-              } else if (value
-                  .toLowerCase(Locale.ROOT)
-                  .contains("bootstrap")) { // as after "export "
-                throw new ConfigException(
-                    file + " has no " + SERVERS + " at the start of a line" + remedy);
-              }
-            });
+    for (String key : client.values().keySet()) {
+      if (key.matches(ADDRESS_KEYS) || SERVERS.equals(ClientProperties.intendedKey(key))) {
+        throw new ConfigException(file + " has " + key + " but no " + SERVERS + remedy);
+      }
+    }
     String ambient = new Profiles(call.environment()).ambient();
     if (ambient != null) {
       throw new ConfigException(

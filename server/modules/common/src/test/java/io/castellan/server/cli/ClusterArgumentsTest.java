@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class ClusterChoiceTest {
+class ClusterArgumentsTest {
   @TempDir Path home;
   private final Map<String, String> environment = new HashMap<>();
   private final Profiles profiles = new Profiles(environment);
@@ -92,7 +92,7 @@ class ClusterChoiceTest {
             | boostrap.severs=f          |       |      | but no bootstrap.servers
             | KAFKA_BOOTSTRAP_SERVERS=f  |       |      | but no bootstrap.servers
             | metadata.broker.list=f     |       |      | but no bootstrap.servers
-            | export BOOTSTRAP_SERVERS=f |       |      | at the start of a line
+            | export BOOTSTRAP_SERVERS=f |       |      | but no bootstrap.servers
       """)
   void anUnclearChoiceIsRefused(
       String servers, String file, String profile, String variable, String expected) {
