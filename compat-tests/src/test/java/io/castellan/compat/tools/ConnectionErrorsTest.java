@@ -140,7 +140,7 @@ class ConnectionErrorsTest {
       assertTrue(created.startsWith("exit 0"), created);
       long start = System.nanoTime();
       String said = run("rebalance --profile it");
-      System.out.println("SAID " + (System.nanoTime() - start) / 1000000 + said.replace('\n', ' '));
+
       assertTrue(said.contains(expected), expected + ": " + said);
       assertTrue(
           System.nanoTime() - start < TimeUnit.SECONDS.toNanos(20),

@@ -151,10 +151,10 @@ public final class ClusterClient implements AutoCloseable {
     for (HostPort address : candidates()) {
       try {
         CompletableFuture<T> pending = sendTo(address, call, false);
-        T result =
-            diagnosis == null || lastResponder != null
-                ? await(pending)
-                : diagnosis.await(pending, address);
+        // A controller answers some requests, but not Metadata.
+        boolean first =
+            lastResponder == null || (call.api() == ApiKey.METADATA && brokers.isEmpty());
+        T result = diagnosis != null && first ? diagnosis.await(pending, address) : await(pending);
         lastResponder = address;
         return result;
       } catch (ClusterException e) {

@@ -152,7 +152,7 @@ final class ConnectionDiagnosis {
             .formatted(address, address.host());
       }
       return reason.matches(".*(path building failed|trust anchors|signature check failed).*")
-          ? "The TLS certificate of %s is from an unknown authority. Set ssl.truststore.location to that authority's certificate%s"
+          ? "The TLS certificate of %s is from an unknown authority. Trust it with ssl.truststore.location and ssl.truststore.type%s"
               .formatted(address, WHERE)
           : "The TLS certificate of %s is not acceptable: %s.".formatted(address, reason);
     }
