@@ -1,4 +1,4 @@
-@import io.castellan.server.console.access.AclBinding
+@import io.castellan.server.kafkaclient.admin.AclBinding
 @import io.castellan.server.console.access.AclList
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -104,6 +104,14 @@ final class AdminSession {
     say(reason + " on " + target + ".");
   }
 
+  /** Ends the command because a resource does not exist, unless the user allows that. */
+  void absent(boolean allowed, String name, String reason) {
+    if (!allowed) {
+      throw OperationException.notFound(reason + " on " + target + ".");
+    }
+    unchanged(name, reason);
+  }
+
   void failed(String name, OperationException failure) {
     outcomes.add(new Outcome(name, "failed", failure.getMessage()));
     fail(failure.getMessage());

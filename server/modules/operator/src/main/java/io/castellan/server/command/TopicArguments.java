@@ -4,7 +4,6 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.ops.LocalServerStatusProvider;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.topics.ListedTopic;
@@ -28,15 +27,6 @@ final class TopicArguments {
       names = "--regex",
       description = "Take each TOPIC as a regular expression for the whole name")
   boolean regex;
-
-  /** Returns at least one topic for each argument, or throws. */
-  List<ListedTopic> require(KafkaClusterClient kafka) {
-    return require(
-        kafka,
-        name -> {
-          throw OperationException.notFound(absence(name) + ".");
-        });
-  }
 
   /** Needs an argument, so that an empty shell variable does not select every topic. */
   List<ListedTopic> require(KafkaClusterClient kafka, Consumer<String> onMissing) {

@@ -281,7 +281,9 @@ public final class TopicCommand {
       List<ConfigEdit> edits = edits();
       AdminSession session = options.open(call);
       List<TopicAlteration> plans = new ArrayList<>();
-      for (ListedTopic topic : topics.require(session.kafka())) {
+      for (ListedTopic topic :
+          topics.require(
+              session.kafka(), name -> session.absent(false, name, topics.absence(name)))) {
         plans.add(
             TopicAlteration.plan(session.kafka(), TopicGuard.REMOTE, topic, partitions, edits));
       }
@@ -341,9 +343,7 @@ public final class TopicCommand {
       AdminSession session = options.open(call);
       KafkaClusterClient kafka = session.kafka();
       List<ListedTopic> found =
-          ifExists
-              ? topics.require(kafka, name -> session.unchanged(name, topics.absence(name)))
-              : topics.require(kafka);
+          topics.require(kafka, name -> session.absent(ifExists, name, topics.absence(name)));
       List<String> names = found.stream().map(ListedTopic::name).toList();
       names.forEach(name -> TopicGuard.REMOTE.check(kafka, name, "delete"));
       if (!names.isEmpty()) {

@@ -1,6 +1,10 @@
 package io.castellan.server.console.access;
 
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.kafkaclient.admin.AclBinding;
+import io.castellan.server.ops.access.AclOperations;
+import io.castellan.server.ops.access.NewAcls;
+import io.castellan.server.ops.access.NewPassword;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 
 /** The pages and API endpoints for ACLs, SCRAM users and quotas. */
@@ -25,29 +29,17 @@ public final class AccessRoutes {
     routes.query(
         "/access/acls", "List ACLs", AclList.AclSearch.class, AclList.class, AclList::fetch);
     routes
-        .action(
-            "POST",
-            "/access/acls",
-            "Create ACLs",
-            AclAdminActions.NewAcls.class,
-            AclAdminActions::create)
+        .action("POST", "/access/acls", "Create ACLs", NewAcls.class, AclAdminActions::create)
         .describedAs(input -> "Create ACL " + input.describe())
         .confirm(
             input ->
-                input.permission() == AclBinding.Permission.DENY
-                    ? "A denial overrides every ACL that allows the operation. Only super users are"
-                        + " exempt."
-                    : null)
+                input.permission() == AclBinding.Permission.DENY ? AclOperations.DENIAL_RISK : null)
         .thenShow(input -> ACLS);
     routes
         .action(
             "DELETE", "/access/acls", "Delete an ACL", AclBinding.class, AclAdminActions::delete)
         .describedAs(input -> "Delete ACL " + input.describe())
-        .confirm(
-            input ->
-                input.permission() == AclBinding.Permission.DENY
-                    ? "The principal gains whatever access other ACLs allow."
-                    : "Clients that depend on this ACL lose their access at once.")
+        .confirm(AclOperations::riskOfDeleting)
         .thenShow(input -> ACLS);
   }
 
@@ -67,7 +59,7 @@ public final class AccessRoutes {
             "PUT",
             USERS,
             "Create a SCRAM user or change its password",
-            ScramUsers.NewPassword.class,
+            NewPassword.class,
             ScramUsers::setPassword)
         .describedAs(input -> "Set the " + input.mechanism() + " password of user " + input.name())
         .thenShow(input -> USERS);

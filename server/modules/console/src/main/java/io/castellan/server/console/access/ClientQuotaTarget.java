@@ -1,8 +1,8 @@
 package io.castellan.server.console.access;
 
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
-import io.castellan.kafka.protocol.message.DescribeClientQuotas;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.access.NameValidator;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,10 +27,10 @@ public record ClientQuotaTarget(
   private static final String CLIENT_ID = "client-id";
   private static final String IP = "ip";
 
-  static ClientQuotaTarget of(List<DescribeClientQuotas.Response.EntityData> parts) {
+  static ClientQuotaTarget of(List<AlterClientQuotas.Request.EntityData> parts) {
     Map<String, String> names = new HashMap<>();
     Set<String> defaults = new HashSet<>();
-    for (DescribeClientQuotas.Response.EntityData part : parts) {
+    for (AlterClientQuotas.Request.EntityData part : parts) {
       if (part.entityName() == null) {
         defaults.add(part.entityType());
       } else {

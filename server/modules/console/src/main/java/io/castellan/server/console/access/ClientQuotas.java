@@ -1,24 +1,20 @@
 package io.castellan.server.console.access;
 
-import io.castellan.kafka.protocol.message.AlterClientQuotas;
-import io.castellan.kafka.protocol.message.DescribeClientQuotas;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.QuotaCalls;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.access.NameValidator;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.client.MetadataPropagationWaiter;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.math.BigDecimal;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** One page of the cluster's client quotas (KIP-546), and the actions that change them. */
@@ -89,23 +85,16 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
 
   /** Returns all quotas, sorted by entity and key. */
   private static List<ClientQuota> describeAll(KafkaClusterClient kafka) {
-    DescribeClientQuotas.Response response =
-        kafka.sendToAnyBroker(
-            KafkaCall.of(
-                new DescribeClientQuotas.Request(List.of(), false),
-                DescribeClientQuotas.Response.class));
-    KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list quotas");
-    Map<String, List<ClientQuota>> byEntity = new TreeMap<>();
-    if (response.entries() != null) {
-      for (DescribeClientQuotas.Response.EntryData entry : response.entries()) {
-        ClientQuotaTarget entity = ClientQuotaTarget.of(entry.entity());
-        entry.values().stream()
-            .map(value -> new ClientQuota(entity, value.key(), value.value()))
-            .sorted(Comparator.comparing(ClientQuota::key))
-            .forEach(byEntity.computeIfAbsent(entity.describe(), name -> new ArrayList<>())::add);
-      }
-    }
-    return byEntity.values().stream().flatMap(List::stream).toList();
+    var result = kafka.sendToAnyBroker(QuotaCalls.describe());
+    KafkaErrorTranslator.check(result.error(), "list quotas");
+    return result.value().stream()
+        .map(
+            quota ->
+                new ClientQuota(ClientQuotaTarget.of(quota.entity()), quota.key(), quota.value()))
+        .sorted(
+            Comparator.comparing((ClientQuota quota) -> quota.entity().describe())
+                .thenComparing(ClientQuota::key))
+        .toList();
   }
 
   static String set(UserSession session, QuotaChange input) {
@@ -113,19 +102,13 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
     if (!Double.isFinite(quota.value()) || quota.value() <= 0) {
       throw OperationException.badRequest("The value of a quota must be greater than 0.");
     }
-    alter(
-        session.kafka(),
-        quota.entity(),
-        new AlterClientQuotas.Request.OpData(quota.key(), quota.value(), false));
+    alter(session.kafka(), quota.entity(), quota.key(), quota.value());
     MetadataPropagationWaiter.await(() -> describeAll(session.kafka()).contains(quota));
     return "Set " + quota.key() + " to " + quota.valueWithUnit() + ".";
   }
 
   static String remove(UserSession session, QuotaId input) {
-    alter(
-        session.kafka(),
-        input.entity(),
-        new AlterClientQuotas.Request.OpData(input.key(), 0, true));
+    alter(session.kafka(), input.entity(), input.key(), null);
     MetadataPropagationWaiter.await(
         () ->
             describeAll(session.kafka()).stream()
@@ -134,23 +117,15 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   }
 
   private static void alter(
-      KafkaClusterClient kafka, ClientQuotaTarget entity, AlterClientQuotas.Request.OpData change) {
+      KafkaClusterClient kafka, ClientQuotaTarget entity, String key, @Nullable Double value) {
     entity.validate();
-    NameValidator.checked("key", change.key());
-    if (entity.isIp() != change.key().equals(IP_KEY)) {
+    NameValidator.checked("key", key);
+    if (entity.isIp() != key.equals(IP_KEY)) {
       throw OperationException.badRequest(
           IP_KEY + " applies only to IP addresses, and is their only quota.");
     }
-    AlterClientQuotas.Request request =
-        new AlterClientQuotas.Request(
-            List.of(new AlterClientQuotas.Request.EntryData(entity.parts(), List.of(change))),
-            false);
-    AlterClientQuotas.Response.EntryData result =
-        kafka
-            .sendToAnyBroker(KafkaCall.of(request, AlterClientQuotas.Response.class))
-            .entries()
-            .get(0);
     KafkaErrorTranslator.check(
-        result.errorCode(), result.errorMessage(), "change the quota of " + entity.describe());
+        kafka.sendToAnyBroker(QuotaCalls.alter(entity.parts(), key, value)),
+        "change the quota of " + entity.describe());
   }
 }

@@ -1,9 +1,9 @@
-package io.castellan.server.console.access;
+package io.castellan.server.ops.access;
 
 import io.castellan.server.ops.OperationException;
 
 /** Validates the names in ACLs, SCRAM credentials and quotas before they are stored or logged. */
-final class NameValidator {
+public final class NameValidator {
   private static final int MAX_LENGTH = 1_000;
 
   private NameValidator() {}
@@ -13,7 +13,7 @@ final class NameValidator {
    *
    * @param field the label to use in the error message, such as {@code user name}
    */
-  static String checked(String field, String name) {
+  public static String checked(String field, String name) {
     if (name.isEmpty()) {
       throw OperationException.badRequest("The " + field + " must not be empty.");
     }

@@ -1,0 +1,153 @@
+package io.castellan.server.command;
+
+import io.castellan.server.cli.CommandAction;
+import io.castellan.server.cli.Confirmation;
+import io.castellan.server.cli.Invocation;
+import io.castellan.server.cli.TextTable;
+import io.castellan.server.kafkaclient.admin.AclBinding;
+import io.castellan.server.kafkaclient.admin.AclQuery;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.access.AclOperations;
+import io.castellan.server.text.NumberAndTimeFormatter;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.Predicate;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code castellan acl}. */
+@Command(
+    name = "acl",
+    description = "List, create and delete ACLs",
+    subcommands = {AclCommand.ListAcls.class, AclCommand.Create.class, AclCommand.Delete.class})
+public final class AclCommand {
+  /** The ACLs that a command has created or deleted. */
+  record Changed(String cluster, List<AclBinding> acls) {}
+
+  @Command(
+      name = "list",
+      description = "List ACLs. A resource also selects the prefixes and wildcards that cover it")
+  static final class ListAcls implements CommandAction {
+    @Mixin AclArguments arguments = new AclArguments();
+    @Mixin AdminOptions options = new AdminOptions();
+
+    @Override
+    public int run(Invocation call) throws IOException {
+      Predicate<AclBinding> filter = arguments.filter(true);
+      AdminSession session = options.open(call);
+      List<AclBinding> acls = find(session, filter);
+      session.print(acls, () -> table(acls).print(call.terminal()));
+      return session.finish();
+    }
+  }
+
+  @Command(
+      name = "create",
+      description = "Create an ACL for each principal, host, resource and operation")
+  static final class Create implements CommandAction {
+    @Mixin AclArguments arguments = new AclArguments();
+    @Mixin Confirmation confirmation = new Confirmation();
+    @Mixin AdminOptions options = new AdminOptions();
+
+    @Override
+    public int run(Invocation call) throws IOException {
+      List<AclBinding> acls = arguments.bindings();
+      AdminSession session = options.open(call);
+      session.preview(table(acls));
+      if (!arguments.denied.isEmpty()) {
+        call.terminal().notice(AclOperations.DENIAL_RISK);
+        session.confirm(confirmation, "create " + count(acls));
+      }
+      new AclOperations(session.kafka(), session.barrier()).create(acls);
+      return finish(session, "Created", acls);
+    }
+  }
+
+  @Command(name = "delete", description = "Delete the ACLs that match all given options")
+  static final class Delete implements CommandAction {
+    @Mixin AclArguments arguments = new AclArguments();
+
+    @Option(names = "--if-exists", description = "Succeed if no ACL matches")
+    boolean ifExists;
+
+    @Mixin Confirmation confirmation = new Confirmation();
+    @Mixin AdminOptions options = new AdminOptions();
+
+    @Override
+    public int run(Invocation call) throws IOException {
+      AdminOptions.require(
+          !arguments.selectsAll(), "Select the ACLs, for example with --principal or --topic");
+      Predicate<AclBinding> filter = arguments.filter(false);
+      AdminSession session = options.open(call);
+      List<AclBinding> acls = new ArrayList<>(find(session, filter));
+      if (!acls.isEmpty()) {
+        session.preview(table(acls));
+        session.confirm(confirmation, "delete " + count(acls));
+      } else if (!ifExists) {
+        throw OperationException.notFound(
+            "No ACL matches on "
+                + session.cluster()
+                + ". A resource must be given as it was created, with or without --prefix.");
+      }
+      // The cluster's ACLs go last, because they may be what allows this command. A denial goes
+      // after the permissions that it restricts.
+      acls.sort(
+          Comparator.comparing(
+                  (AclBinding acl) -> acl.resourceType() == AclBinding.ResourceType.CLUSTER)
+              .thenComparing(AclBinding::permission));
+      List<AclBinding> deleted = new ArrayList<>();
+      for (AclBinding acl : acls) {
+        try {
+          new AclOperations(session.kafka(), session.barrier()).delete(acl);
+          deleted.add(acl);
+        } catch (OperationException e) {
+          session.fail(acl.describe() + ": " + e.getMessage());
+          break;
+        }
+      }
+      return finish(session, "Deleted", deleted);
+    }
+  }
+
+  private static List<AclBinding> find(AdminSession session, Predicate<AclBinding> filter) {
+    return AclOperations.list(session.kafka(), AclQuery.ALL, session::fail)
+        .orElseThrow(
+            () ->
+                OperationException.conflict(
+                    "The cluster has no authorizer, so it has no ACLs and allows every request. See authorizer.class.name."))
+        .stream()
+        .filter(filter)
+        .toList();
+  }
+
+  private static int finish(AdminSession session, String verb, List<AclBinding> acls) {
+    session.print(
+        new Changed(session.cluster(), acls),
+        () -> session.say(verb + " " + count(acls) + " on " + session.cluster() + "."));
+    return session.finish();
+  }
+
+  private static String count(List<AclBinding> acls) {
+    return NumberAndTimeFormatter.count(acls.size(), "ACL");
+  }
+
+  private static TextTable table(List<AclBinding> acls) {
+    var table =
+        new TextTable(
+            "PRINCIPAL", "HOST", "PERMISSION", "OPERATION", "RESOURCE", "PATTERN", "NAME");
+    for (AclBinding acl : acls) {
+      table.add(
+          acl.principal(),
+          acl.host(),
+          AdminSession.word(acl.permission()),
+          AdminSession.word(acl.operation()),
+          AdminSession.word(acl.resourceType()),
+          AdminSession.word(acl.patternType()),
+          acl.resourceName());
+    }
+    return table;
+  }
+}

@@ -1,0 +1,72 @@
+package io.castellan.server.ops.access;
+
+import io.castellan.server.kafkaclient.admin.AclBinding;
+import io.castellan.server.kafkaclient.admin.AclBinding.Operation;
+import io.castellan.server.kafkaclient.admin.AclBinding.PatternType;
+import io.castellan.server.kafkaclient.admin.AclBinding.Permission;
+import io.castellan.server.kafkaclient.admin.AclBinding.ResourceType;
+import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.OperationException;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request to create one ACL per listed operation, all with the same principal, host and resource.
+ */
+public record NewAcls(
+    @OpenApiDescription("Such as User:alice, or User:* for everyone") String principal,
+    @OpenApiDescription("The client's IP address; the default is * for any") @Nullable String host,
+    @OpenApiDescription("The default is ALLOW") @Nullable Permission permission,
+    List<Operation> operations,
+    ResourceType resourceType,
+    @OpenApiDescription("The default is LITERAL") @Nullable PatternType patternType,
+    @OpenApiDescription("A name, a prefix, or * for all; not needed for CLUSTER")
+        @Nullable String resourceName) {
+  public static final String CLUSTER_NAME = "kafka-cluster";
+
+  public NewAcls {
+    principal = NameValidator.checked("principal", principal.strip());
+    if (!principal.matches("[^:\\s]+:\\S.*")) {
+      throw OperationException.badRequest("A principal has a type and a name, such as User:alice.");
+    }
+    if (operations.isEmpty()) {
+      throw OperationException.badRequest("Select at least one operation.");
+    }
+    operations = operations.stream().distinct().toList();
+    host = NameValidator.checked("host", Objects.requireNonNullElse(host, "*").strip());
+    String defaultName = resourceType == ResourceType.CLUSTER ? CLUSTER_NAME : "";
+    resourceName =
+        NameValidator.checked(
+            "resource name", Objects.requireNonNullElse(resourceName, defaultName).strip());
+    if (resourceType == ResourceType.CLUSTER && !resourceName.equals(CLUSTER_NAME)) {
+      throw OperationException.badRequest(
+          "The cluster resource is always named " + CLUSTER_NAME + ". Leave the name empty.");
+    }
+    if (patternType == PatternType.PREFIXED && resourceName.endsWith("*")) {
+      throw OperationException.badRequest(
+          "A * in a prefix is not a wildcard. Remove it, or use the literal name * for all"
+              + " resources.");
+    }
+  }
+
+  public List<AclBinding> bindings() {
+    return operations.stream()
+        .map(
+            operation ->
+                new AclBinding(
+                    principal,
+                    Objects.requireNonNull(host),
+                    Objects.requireNonNullElse(permission, Permission.ALLOW),
+                    operation,
+                    resourceType,
+                    Objects.requireNonNullElse(patternType, PatternType.LITERAL),
+                    Objects.requireNonNull(resourceName)))
+        .toList();
+  }
+
+  public String describe() {
+    return bindings().stream().map(AclBinding::describe).collect(Collectors.joining("; "));
+  }
+}

@@ -1,0 +1,76 @@
+package io.castellan.server.ops.access;
+
+import io.castellan.server.auth.ScramHash;
+import io.castellan.server.kafkaclient.MetadataCalls;
+import io.castellan.server.kafkaclient.admin.ClusterAdmin;
+import io.castellan.server.kafkaclient.admin.ScramCalls;
+import io.castellan.server.kafkaclient.admin.ScramCalls.ScramUser;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ChangeBarrier;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/** Lists and changes SCRAM credentials (KIP-554). A change returns when the brokers list it. */
+public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
+
+  public static List<ScramUser> list(KafkaClusterClient kafka) {
+    return kafka.ask(ClusterAdmin::scramUsers).stream()
+        .sorted(Comparator.comparing(ScramUser::name).thenComparing(ScramUser::mechanism))
+        .toList();
+  }
+
+  /** Sets one user's password for some mechanisms. */
+  public void setPasswords(List<NewPassword> passwords) {
+    changeEach(
+        passwords,
+        NewPassword::mechanism,
+        each -> {
+          int iterations =
+              Objects.requireNonNullElse(each.iterations(), NewPassword.MIN_ITERATIONS);
+          ScramHash hash = NewPassword.hashOf(each.mechanism());
+          kafka.change(admin -> admin.setPassword(each.name(), hash, each.password(), iterations));
+          await(users -> users.contains(new ScramUser(each.name(), each.mechanism(), iterations)));
+        });
+  }
+
+  public void delete(String name, List<String> mechanisms) {
+    NameValidator.checked("user name", name);
+    changeEach(
+        mechanisms,
+        mechanism -> mechanism,
+        mechanism -> {
+          kafka.change(admin -> admin.deletePassword(name, NewPassword.hashOf(mechanism)));
+          await(
+              users ->
+                  users.stream()
+                      .noneMatch(
+                          user -> user.name().equals(name) && user.mechanism().equals(mechanism)));
+        });
+  }
+
+  /** Each mechanism takes a request of its own, so a failure says what was done before it. */
+  private <T> void changeEach(
+      List<T> credentials, Function<T, String> mechanism, Consumer<T> change) {
+    // Connect to every broker now. Users who change their own credential cannot log in afterwards.
+    barrier.await(kafka, MetadataCalls.brokers(), connected -> true);
+    StringBuilder done = new StringBuilder();
+    for (T credential : credentials) {
+      try {
+        change.accept(credential);
+      } catch (OperationException e) {
+        throw new OperationException(e.status(), e.getMessage() + done);
+      }
+      done.append(" The change was made for ").append(mechanism.apply(credential)).append('.');
+    }
+  }
+
+  private void await(Predicate<List<ScramUser>> shows) {
+    barrier.await(
+        kafka, ScramCalls.describe(), users -> users.error().failed() || shows.test(users.value()));
+  }
+}
