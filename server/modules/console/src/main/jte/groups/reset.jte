@@ -2,7 +2,7 @@
 @import java.util.Objects
 @import io.castellan.server.console.groups.OffsetResetPreview
 @import io.castellan.server.console.groups.OffsetResetRequest
-@import io.castellan.server.console.groups.OffsetResetRequest.Target
+@import io.castellan.server.ops.groups.OffsetReset.Target
 @import io.castellan.server.ops.ApiJson
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

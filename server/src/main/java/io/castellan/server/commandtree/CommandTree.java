@@ -5,8 +5,12 @@ import io.castellan.server.balance.BalanceOptions;
 import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.UsageErrors;
+import io.castellan.server.command.AclCommand;
+import io.castellan.server.command.GroupCommand;
+import io.castellan.server.command.LagCommand;
 import io.castellan.server.command.ProfileCommand;
 import io.castellan.server.command.TopicCommand;
+import io.castellan.server.command.UserCommand;
 import io.castellan.server.command.records.ConsumeCommand;
 import io.castellan.server.command.records.ProduceCommand;
 import io.castellan.server.command.records.SchemaCommand;
@@ -51,6 +55,10 @@ public final class CommandTree {
     Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
     // Topics, groups and access
     commands.put("topic", TopicCommand::new);
+    commands.put("group", GroupCommand::new);
+    commands.put("lag", LagCommand::new);
+    commands.put("user", UserCommand::new);
+    commands.put("acl", AclCommand::new);
 
     // Records and schemas
     commands.put("produce", ProduceCommand::new);

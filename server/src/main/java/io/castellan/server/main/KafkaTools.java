@@ -6,7 +6,6 @@ import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.OriginTrackedProperties;
 import io.castellan.server.config.env.ServerConfigFromEnvVars;
-import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.storagetool.StorageTool;
 import io.netty.util.internal.logging.InternalLoggerFactory;
@@ -82,8 +81,6 @@ public final class KafkaTools {
       }
     }
     return switch (words.get(0)) {
-      case "lag" ->
-          ConsumerLagTool.run(words.subList(1, words.size()), terminal.out(), terminal.err());
       case "storage" ->
           StorageTool.run(words.subList(1, words.size()), terminal.out(), terminal.err());
       case "env-config" -> printBrokerConfig(terminal.out(), terminal.err());

@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
-import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -127,8 +129,10 @@ class LagAgreementTest {
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
     assertEquals(
         0,
-        ConsumerLagTool.run(
-            List.of("--bootstrap-server", node.bootstrapServers(), "--group", group), out, out));
+        CommandTree.run(
+            List.of("lag", "--bootstrap-server", node.bootstrapServers(), "--group", group),
+            new Terminal(InputStream.nullInputStream(), out, out, false, false),
+            Map.of()));
     String table = bytes.toString(StandardCharsets.UTF_8).strip();
     assertTrue(table.endsWith(" " + expected), table);
     Await.strictly(() -> metric("kafka_consumergroup_lag", group) == expected);

@@ -3,11 +3,13 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.tool.ConsumerLagTool;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -16,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -78,8 +81,10 @@ class ConsumerLagToolTest {
           new Thread(
               () -> {
                 try {
-                  ConsumerLagTool.run(
-                      List.of("--bootstrap-server", broker.bootstrap(), "--watch", "1"), out, out);
+                  CommandTree.run(
+                      List.of("lag", "--bootstrap-server", broker.bootstrap(), "--watch", "1"),
+                      new Terminal(InputStream.nullInputStream(), out, out, false, false),
+                      Map.of());
                 } catch (InterruptedException expected) {
                   // the test stops the tool by interrupting it
                 }
@@ -188,7 +193,12 @@ class ConsumerLagToolTest {
   private static List<String> runTool(int exitCode, String... args) throws Exception {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-    assertEquals(exitCode, ConsumerLagTool.run(List.of(args), out, out));
+    assertEquals(
+        exitCode,
+        CommandTree.run(
+            Stream.concat(Stream.of("lag"), Stream.of(args)).toList(),
+            new Terminal(InputStream.nullInputStream(), out, out, false, false),
+            Map.of()));
     return bytes.toString(StandardCharsets.UTF_8).lines().toList();
   }
 }

@@ -2,11 +2,13 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
-import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -71,7 +73,10 @@ class ShareGroupLagTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
     try {
-      ConsumerLagTool.run(List.of("--bootstrap-server", broker.bootstrap()), out, out);
+      CommandTree.run(
+          List.of("lag", "--bootstrap-server", broker.bootstrap()),
+          new Terminal(InputStream.nullInputStream(), out, out, false, false),
+          Map.of());
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }

@@ -7,13 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.auth.oauth.TestIdentityProvider;
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.config.CruiseControlSettings;
 import io.castellan.server.kafka.handler.security.SaslAuthenticateHandler;
-import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.Await;
 import io.castellan.testing.RealTimers;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -191,8 +193,13 @@ class SignedOAuthBearerIntegrationTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
     List<String> arguments =
-        List.of("--bootstrap-server", bootstrap, "--command-config", file.toString());
-    return ConsumerLagTool.run(arguments, out, out) + " " + bytes.toString(StandardCharsets.UTF_8);
+        List.of("lag", "--bootstrap-server", bootstrap, "--command-config", file.toString());
+    return CommandTree.run(
+            arguments,
+            new Terminal(InputStream.nullInputStream(), out, out, false, false),
+            Map.of())
+        + " "
+        + bytes.toString(StandardCharsets.UTF_8);
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.castellan.server.auth.ScramHash;
 import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.Confirmation;
 import io.castellan.server.cli.Invocation;
+import io.castellan.server.cli.PasswordOptions;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.TextTable;
 import io.castellan.server.kafkaclient.admin.ScramCalls.ScramUser;

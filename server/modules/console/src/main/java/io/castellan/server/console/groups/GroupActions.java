@@ -52,11 +52,7 @@ public final class GroupActions {
   static String deleteOffsets(GroupAdminFactory stores, UserSession session, TopicOffsets input) {
     GroupAdmin store = stores.open(session, input.address());
     GroupAdmin.Snapshot snapshot = store.load(input.address().id());
-    List<Integer> partitions =
-        snapshot.offsets().keySet().stream()
-            .filter(id -> id.topic().equals(input.topic()))
-            .map(PartitionId::partition)
-            .toList();
+    List<Integer> partitions = snapshot.partitionsIn(input.topic());
     String group = input.address().displayName();
     if (partitions.isEmpty()) {
       throw OperationException.notFound(
@@ -77,7 +73,7 @@ public final class GroupActions {
       }
     }
     GroupAdmin store = stores.open(session, input.address());
-    ListedGroup group = loadInactive(store, input.address(), "reset the offsets of");
+    ListedGroup group = store.load(input.address().id()).inactive("reset the offsets of");
     requirePartitionsExist(session.kafka(), offsets.keySet());
     store.setOffsets(group, offsets);
     return "Reset the offsets of group "
@@ -110,16 +106,7 @@ public final class GroupActions {
 
   static String delete(GroupAdminFactory stores, UserSession session, GroupUrlParameters address) {
     GroupAdmin store = stores.open(session, address);
-    store.delete(loadInactive(store, address, "delete"));
+    store.delete(store.load(address.id()).inactive("delete"));
     return "Deleted group " + address.displayName() + ".";
-  }
-
-  private static ListedGroup loadInactive(
-      GroupAdmin store, GroupUrlParameters address, String attempt) {
-    GroupAdmin.Snapshot snapshot = store.load(address.id());
-    if (snapshot.isActive()) {
-      throw snapshot.group().stillActive(attempt);
-    }
-    return snapshot.group();
   }
 }

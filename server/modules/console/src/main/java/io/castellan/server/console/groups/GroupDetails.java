@@ -3,29 +3,21 @@ package io.castellan.server.console.groups;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.PartitionId;
-import io.castellan.server.lag.LogRange;
-import io.castellan.server.lag.Position;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.groups.ConsumeRates;
-import io.castellan.server.ops.groups.ConsumerTimeLag;
 import io.castellan.server.ops.groups.DescribedGroup;
 import io.castellan.server.ops.groups.GroupAdmin;
 import io.castellan.server.ops.groups.GroupMember;
+import io.castellan.server.ops.groups.GroupProgress;
 import io.castellan.server.ops.groups.GroupType;
 import io.castellan.server.ops.groups.ListedGroup;
-import io.castellan.server.ops.groups.TopicEndOffsets;
-import io.castellan.server.text.NumberAndTimeFormatter;
+import io.castellan.server.ops.groups.PartitionLag;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,36 +69,6 @@ public record GroupDetails(
     }
   }
 
-  /** A group's committed offset and lag in one partition. Unknown values are null. */
-  public record PartitionLag(
-      String topic,
-      int partition,
-      @OpenApiDescription("For a share group, its start offset") @Nullable Long committedOffset,
-      @Nullable Long endOffset,
-      @OpenApiDescription(
-              "In records that the log still holds; all of them without a committed offset")
-          @Nullable Long lag,
-      @OpenApiDescription("The age of the next unconsumed record") @Nullable Long lagMs,
-      @OpenApiDescription("Whether lagMs comes from offset lookups, and not from the record")
-          boolean lagEstimated,
-      @OpenApiDescription(
-              "Whether the committed offset is before the start or after the end of the log")
-          boolean outOfRange,
-      @OpenApiDescription("The instance or client ids of up to 10 assigned members")
-          List<String> consumers) {
-
-    /**
-     * Formats the time lag, which is the age of the next unconsumed record. An estimate is prefixed
-     * with "≈".
-     */
-    public String timeLagText() {
-      if (lagMs != null && lagMs == 0) {
-        return "0 s";
-      }
-      return (lagEstimated ? "≈ " : "") + NumberAndTimeFormatter.duration(lagMs);
-    }
-  }
-
   /**
    * Returns the displayed partition whose next unconsumed record is the oldest, or null if no such
    * age is known.
@@ -123,25 +85,14 @@ public record GroupDetails(
     GroupAdmin.Snapshot snapshot = stores.open(session, input.address()).load(input.address().id());
     ListedGroup group = snapshot.group();
     DescribedGroup description = snapshot.description();
-    Map<PartitionId, Position> offsets = description.positions(group.type(), snapshot.offsets());
-
-    // Fetch the end offsets after the committed offsets. Otherwise a newer committed offset could
-    // appear to be beyond the end of the log.
     Set<String> warnings = new LinkedHashSet<>();
-    TopicEndOffsets ends = new TopicEndOffsets(session.kafka(), warnings::add);
-    ends.load(
-        Stream.concat(
-            offsets.keySet().stream().map(PartitionId::topic), description.assignedTopics()));
-    Map<PartitionId, List<GroupMember>> owners = description.membersByPartition();
-    Set<PartitionId> all = new TreeSet<>(snapshot.offsets().keySet());
-    owners.keySet().stream().filter(ends::exists).forEach(all::add);
-
+    var progress = new GroupProgress(session.kafka(), snapshot, warnings::add);
+    List<PartitionId> all = progress.partitions();
     List<PartitionId> selected = new ArrayList<>(all);
     selected.removeIf(id -> input.topic() != null && !id.topic().equals(input.topic()));
     if (input.sort() == SortKey.LAG) {
       selected.sort(
-          Comparator.comparingLong(
-              id -> -Objects.requireNonNullElse(ends.lag(id, offsets.get(id)), -1L)));
+          Comparator.comparingLong(id -> -Objects.requireNonNullElse(progress.lag(id), -1L)));
     }
     ListPage<PartitionId> page = ListPage.of(selected, input.page(), input.pageSize());
     return new GroupDetails(
@@ -151,10 +102,10 @@ public record GroupDetails(
         description.state(),
         description.assignor().isEmpty() ? null : description.assignor(),
         group.coordinatorId() < 0 ? null : group.coordinatorId(),
-        ends.totalLag(offsets),
+        progress.totalLag(),
         group.type() == GroupType.ZOOKEEPER ? null : rates.total(group.id(), all),
         all.stream().map(PartitionId::topic).distinct().toList(),
-        partitionLags(session.kafka(), page, offsets, ends, owners),
+        new ListPage<>(progress.details(page.items()), page.page(), page.pageSize(), page.total()),
         ListPage.of(
             description.members().stream()
                 .sorted(Comparator.comparing(GroupMember::memberId))
@@ -162,50 +113,5 @@ public record GroupDetails(
             input.memberPage(),
             input.pageSize()),
         List.copyOf(warnings));
-  }
-
-  private static ListPage<PartitionLag> partitionLags(
-      KafkaClusterClient kafka,
-      ListPage<PartitionId> page,
-      Map<PartitionId, Position> offsets,
-      TopicEndOffsets ends,
-      Map<PartitionId, List<GroupMember>> owners) {
-
-    Map<PartitionId, ConsumerTimeLag> timeLags = new HashMap<>();
-    Map<PartitionId, Long> nextOffsets = new HashMap<>();
-    for (PartitionId id : page.items()) {
-      Position position = offsets.get(id);
-      LogRange log = ends.log(id);
-      if (position != null && log != null) {
-        if (position.lag(log) > 0) {
-          nextOffsets.put(id, position.next(log));
-        } else {
-          timeLags.put(id, ConsumerTimeLag.NONE);
-        }
-      }
-    }
-    timeLags.putAll(ConsumerTimeLag.fetch(kafka, nextOffsets));
-    return page.map(
-        id -> {
-          Position position = offsets.get(id);
-          LogRange log = ends.log(id);
-          Long committed = position == null || !position.isCommitted() ? null : position.offset();
-          ConsumerTimeLag timeLag = timeLags.get(id);
-          return new PartitionLag(
-              id.topic(),
-              id.partition(),
-              committed,
-              log == null ? null : log.end(),
-              ends.lag(id, position),
-              timeLag == null ? null : timeLag.millis(),
-              timeLag != null && timeLag.estimated(),
-              committed != null
-                  && log != null
-                  && (committed > log.end() || committed < log.start()),
-              owners.getOrDefault(id, List.of()).stream()
-                  .limit(10)
-                  .map(GroupMember::shortName)
-                  .toList());
-        });
   }
 }

@@ -3,6 +3,8 @@ package io.castellan.server.console.groups;
 import io.castellan.server.ops.OffsetTimestampParser;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.groups.OffsetReset;
+import io.castellan.server.ops.groups.OffsetReset.Target;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -28,15 +30,6 @@ public record OffsetResetRequest(
     @OpenApiDescription("The default is every partition in which the group has an offset")
         @Nullable String topic,
     @OpenApiDescription("The default is all partitions of the topic") List<Integer> partitions) {
-
-  /** The position to which a group's offsets are reset. */
-  public enum Target {
-    EARLIEST,
-    LATEST,
-    TIME,
-    OFFSET,
-    SHIFT
-  }
 
   /** Rejects an incomplete reset request, such as a reset to a time that gives no time. */
   public OffsetResetRequest {
@@ -67,7 +60,19 @@ public record OffsetResetRequest(
         : null;
   }
 
-  long timeMs() {
+  OffsetReset reset() {
+    Target target = Objects.requireNonNull(to);
+    return new OffsetReset(
+        target,
+        switch (target) {
+          case EARLIEST, LATEST -> 0;
+          case TIME -> timeMs();
+          case OFFSET -> Objects.requireNonNull(offset);
+          case SHIFT -> Objects.requireNonNull(shiftBy);
+        });
+  }
+
+  private long timeMs() {
     return OffsetTimestampParser.parse(Objects.requireNonNull(time));
   }
 }

@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.GroupCalls;
 import io.castellan.server.lag.Assignments;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,22 +34,17 @@ final class ConsumerGroupDescriber {
   static KafkaCall<?, List<Result>> of(GroupType type, List<String> ids) {
     return switch (type) {
       case CONSUMER ->
-          KafkaCall.of(
-                  new ConsumerGroupDescribe.Request(ids, false),
-                  ConsumerGroupDescribe.Response.class)
-              .map(response -> convert(response.groups(), ConsumerGroupDescriber::consumerGroup));
+          GroupCalls.describeConsumer(ids)
+              .map(groups -> convert(groups, ConsumerGroupDescriber::consumerGroup));
       case SHARE ->
-          KafkaCall.of(
-                  new ShareGroupDescribe.Request(ids, false), ShareGroupDescribe.Response.class)
-              .map(response -> convert(response.groups(), ConsumerGroupDescriber::shareGroup));
+          GroupCalls.describeShare(ids)
+              .map(groups -> convert(groups, ConsumerGroupDescriber::shareGroup));
       case STREAMS ->
-          KafkaCall.of(
-                  new StreamsGroupDescribe.Request(ids, false, false),
-                  StreamsGroupDescribe.Response.class)
-              .map(response -> convert(response.groups(), ConsumerGroupDescriber::streamsGroup));
+          GroupCalls.describeStreams(ids)
+              .map(groups -> convert(groups, ConsumerGroupDescriber::streamsGroup));
       default ->
-          KafkaCall.of(new DescribeGroups.Request(ids, false), DescribeGroups.Response.class)
-              .map(response -> convert(response.groups(), ConsumerGroupDescriber::classicGroup));
+          GroupCalls.describeClassic(ids)
+              .map(groups -> convert(groups, ConsumerGroupDescriber::classicGroup));
     };
   }
 

@@ -1,8 +1,7 @@
 package io.castellan.server.ops.groups;
 
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
@@ -18,8 +17,8 @@ import java.util.Set;
  * @param estimated whether it comes from a {@link RecordAgeEstimator} and not from the record
  *     itself
  */
-public record ConsumerTimeLag(long millis, boolean estimated) {
-  public static final ConsumerTimeLag NONE = new ConsumerTimeLag(0, false);
+record ConsumerTimeLag(long millis, boolean estimated) {
+  static final ConsumerTimeLag NONE = new ConsumerTimeLag(0, false);
 
   private static final int READ_OPERATION = 3;
 
@@ -29,7 +28,7 @@ public record ConsumerTimeLag(long millis, boolean estimated) {
    *
    * @param offsets each partition's next offset to consume, which must be below its end offset
    */
-  public static Map<PartitionId, ConsumerTimeLag> fetch(
+  static Map<PartitionId, ConsumerTimeLag> fetch(
       KafkaClusterClient kafka, Map<PartitionId, Long> offsets) {
     if (offsets.isEmpty()) {
       return Map.of();
@@ -68,18 +67,8 @@ public record ConsumerTimeLag(long millis, boolean estimated) {
 
   private static List<Metadata.Response.Topic> metadataWithPermissions(
       KafkaClusterClient kafka, Set<PartitionId> partitions) {
-    List<Metadata.Request.Topic> topics =
-        partitions.stream()
-            .map(id -> new Metadata.Request.Topic(Uuid.ZERO, id.topic()))
-            .distinct()
-            .toList();
-    return kafka
-        .sendToAnyBroker(
-            KafkaCall.byVersion(
-                    version -> new Metadata.Request(topics, false, false, version >= 8),
-                    Metadata.Response.class)
-                .since(4))
-        .topics();
+    List<String> topics = partitions.stream().map(PartitionId::topic).distinct().toList();
+    return kafka.sendToAnyBroker(MetadataCalls.topicsWithOperations(topics)).topics();
   }
 
   /**

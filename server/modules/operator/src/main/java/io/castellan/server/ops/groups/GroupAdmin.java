@@ -1,15 +1,19 @@
 package io.castellan.server.ops.groups;
 
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
+
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
+import io.castellan.server.ops.OperationException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One console user's access to the members and offsets of groups, which are stored either in Kafka
- * or in ZooKeeper.
+ * One user's access to the members and offsets of groups, which are stored either in Kafka or in
+ * ZooKeeper.
  */
 public interface GroupAdmin {
 
@@ -20,6 +24,35 @@ public interface GroupAdmin {
     public boolean isActive() {
       return !description.members().isEmpty();
     }
+
+    /** Returns the group, or throws if it has members. The attempt follows "Cannot". */
+    public ListedGroup inactive(String attempt) {
+      if (isActive()) {
+        throw group.stillActive(attempt);
+      }
+      return group;
+    }
+
+    /** Returns the topics in which the group has offsets, in order. */
+    public List<String> topics() {
+      return offsets.keySet().stream().map(PartitionId::topic).distinct().sorted().toList();
+    }
+
+    /** Returns the partitions of a topic in which the group has an offset. */
+    public List<Integer> partitionsIn(String topic) {
+      return offsets.keySet().stream()
+          .filter(id -> id.topic().equals(topic))
+          .map(PartitionId::partition)
+          .toList();
+    }
+
+    /** Returns a group that does not exist yet, and that its first offsets will create. */
+    public static Snapshot ofNew(String id, GroupType type) {
+      return new Snapshot(
+          new ListedGroup(id, type, "", ListedGroup.EMPTY_STATE, -1),
+          new DescribedGroup(ListedGroup.EMPTY_STATE, "", List.of()),
+          Map.of());
+    }
   }
 
   /** Returns the groups that the user may see. */
@@ -29,7 +62,7 @@ public interface GroupAdmin {
    * Describes the given groups and returns the descriptions by group id. Groups that cannot be
    * described are omitted.
    */
-  Map<String, DescribedGroup> describe(List<ListedGroup> groups, Consumer<String> onFailure);
+  Map<String, DescribedGroup> describe(List<ListedGroup> groups, Consumer<GroupFailure> onFailure);
 
   /**
    * Calls {@code onGroup} with each group's id and offsets. Groups whose offsets cannot be fetched
@@ -38,13 +71,25 @@ public interface GroupAdmin {
   void forEachOffsets(
       List<ListedGroup> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
-      Consumer<String> onFailure);
+      Consumer<GroupFailure> onFailure);
 
   /**
    * Returns a group with its members and offsets. Throws an exception if any part of the group
    * cannot be read.
    */
   Snapshot load(String id);
+
+  /** Like {@link #load}, but returns null for a group that is known not to exist. */
+  default @Nullable Snapshot loadIfExists(String id) {
+    try {
+      return load(id);
+    } catch (OperationException e) {
+      if (e.status() != HTTP_NOT_FOUND) {
+        throw e;
+      }
+      return null;
+    }
+  }
 
   /** Sets offsets of a group that has no members. */
   void setOffsets(ListedGroup group, Map<PartitionId, Long> offsets);

@@ -37,7 +37,7 @@ public record GroupMember(
    * Returns a display name for the member: its instance id if it has one, otherwise its client id,
    * otherwise its member id.
    */
-  public String shortName() {
+  String shortName() {
     if (instanceId != null) {
       return instanceId;
     }

@@ -25,7 +25,12 @@ public final class GroupScan {
   public static void forEach(
       KafkaClusterClient kafka, Consumer<Progress> onGroup, Consumer<String> onFailure) {
     GroupAdmin store = new KafkaGroupAdmin(kafka);
-    forEach(store, store.list(onFailure), (id, description) -> {}, onGroup, onFailure);
+    forEach(
+        store,
+        store.list(onFailure),
+        (id, description) -> {},
+        onGroup,
+        failure -> onFailure.accept(failure.message()));
   }
 
   /** Reports the description and then the progress of each group, as far as they can be fetched. */
@@ -34,7 +39,7 @@ public final class GroupScan {
       List<ListedGroup> groups,
       BiConsumer<String, DescribedGroup> onDescription,
       Consumer<Progress> onProgress,
-      Consumer<String> onFailure) {
+      Consumer<GroupFailure> onFailure) {
     for (List<ListedGroup> batch : ListSplitter.of(groups, GROUPS_PER_BATCH)) {
       Map<String, GroupType> types = new HashMap<>();
       batch.forEach(group -> types.put(group.id(), group.type()));
@@ -56,7 +61,7 @@ public final class GroupScan {
 
   /** A group that is listed as empty needs no request. */
   private static Map<String, DescribedGroup> describe(
-      GroupAdmin store, List<ListedGroup> groups, Consumer<String> onFailure) {
+      GroupAdmin store, List<ListedGroup> groups, Consumer<GroupFailure> onFailure) {
     Map<String, DescribedGroup> descriptions = new HashMap<>();
     List<ListedGroup> mayHaveMembers = new ArrayList<>();
     for (ListedGroup group : groups) {

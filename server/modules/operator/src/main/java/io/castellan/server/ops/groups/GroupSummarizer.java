@@ -14,9 +14,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the rows of the console's consumer group list ({@link GroupSummary}) from each group's
- * members and offsets. Groups are processed in batches to limit memory use. One instance serves one
- * console request.
+ * Builds the rows of a list of groups ({@link GroupSummary}) from each group's members and offsets.
+ * Groups are processed in batches to limit memory use. One instance serves one request.
  */
 public final class GroupSummarizer {
 
@@ -40,7 +39,7 @@ public final class GroupSummarizer {
   }
 
   /**
-   * Creates a builder of the rows of the console's consumer group list.
+   * Creates a builder of the rows of a list of groups.
    *
    * @param topic if not null, only groups that consume this topic are listed, and only their lag on
    *     this topic is counted
@@ -56,9 +55,7 @@ public final class GroupSummarizer {
     this.onFailure = onFailure;
   }
 
-  /**
-   * Returns one row of the console's consumer group list for each given group, in the same order.
-   */
+  /** Returns one row of a list of groups for each given group, in the same order. */
   public List<GroupSummary> summarize(
       List<ListedGroup> groups, Function<ListedGroup, GroupAdmin> storeOf) {
     Map<ListedGroup, Row> rows = new LinkedHashMap<>();
@@ -76,7 +73,7 @@ public final class GroupSummarizer {
                   ofStore,
                   (id, description) -> addMembers(rowOf.apply(id), description),
                   progress -> addOffsets(rowOf.apply(progress.group()), progress, inKafka),
-                  onFailure);
+                  failure -> onFailure.accept(failure.message()));
             });
     computeBufferedLags();
 

@@ -3,7 +3,7 @@ package io.castellan.server.ops.groups;
 import io.castellan.server.ops.OpenApiDescription;
 import org.jspecify.annotations.Nullable;
 
-/** One row of the console's consumer group list. A value that could not be fetched is null. */
+/** One row of a list of groups. A value that could not be fetched is null. */
 public record GroupSummary(
     String id,
     GroupType type,

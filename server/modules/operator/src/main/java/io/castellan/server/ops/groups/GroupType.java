@@ -2,7 +2,7 @@ package io.castellan.server.ops.groups;
 
 import java.util.Locale;
 
-/** The kinds of groups that the console tells apart. */
+/** The kinds of groups. */
 public enum GroupType {
   /** Consumers that use the classic rebalance protocol, or that only commit offsets. */
   CLASSIC("Classic consumer"),
@@ -39,6 +39,7 @@ public enum GroupType {
           switch (protocolType) {
             case "consumer", "" -> CLASSIC;
             case "connect" -> CONNECT;
+            case "share" -> SHARE;
             default -> OTHER;
           };
     };

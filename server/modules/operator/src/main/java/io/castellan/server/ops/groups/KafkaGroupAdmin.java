@@ -1,29 +1,23 @@
 package io.castellan.server.ops.groups;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
-import io.castellan.kafka.protocol.message.DeleteGroups;
-import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.kafka.protocol.message.OffsetCommit;
-import io.castellan.kafka.protocol.message.OffsetDelete;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.GroupCalls;
+import io.castellan.server.kafkaclient.admin.OffsetCalls;
 import io.castellan.server.lag.Position;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.CommittedOffsets;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
-import io.castellan.server.ops.client.ListGroupsEntry;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -34,9 +28,6 @@ import java.util.function.Consumer;
  */
 public final class KafkaGroupAdmin implements GroupAdmin {
   private static final String OFFSETS_TOPIC = "__consumer_offsets";
-
-  /** Later OffsetCommit versions identify topics by id, and older clusters have no topic ids. */
-  private static final int LAST_COMMIT_VERSION_WITH_TOPIC_NAMES = 9;
 
   private final KafkaClusterClient kafka;
 
@@ -52,7 +43,7 @@ public final class KafkaGroupAdmin implements GroupAdmin {
       onFailure.accept(
           "A partition of " + OFFSETS_TOPIC + " has no leader, so its groups are not available.");
     }
-    return ListGroupsEntry.list(kafka, brokers, onFailure).stream()
+    return kafka.ask(admin -> admin.groups(brokers, onFailure)).stream()
         .map(
             group ->
                 new ListedGroup(
@@ -72,7 +63,7 @@ public final class KafkaGroupAdmin implements GroupAdmin {
 
   @Override
   public Map<String, DescribedGroup> describe(
-      List<ListedGroup> groups, Consumer<String> onFailure) {
+      List<ListedGroup> groups, Consumer<GroupFailure> onFailure) {
     Map<GroupType, Map<Integer, List<String>>> batches = new TreeMap<>();
     for (ListedGroup group : groups) {
       batches
@@ -86,7 +77,10 @@ public final class KafkaGroupAdmin implements GroupAdmin {
           Map<Integer, KafkaCall<?, List<ConsumerGroupDescriber.Result>>> calls = new TreeMap<>();
           byCoordinator.forEach(
               (broker, ids) -> calls.put(broker, ConsumerGroupDescriber.of(type, ids)));
-          kafka.sendToEach(calls, onFailure).values().forEach(results::addAll);
+          kafka
+              .sendToEach(calls, down -> onFailure.accept(GroupFailure.unavailable(down)))
+              .values()
+              .forEach(results::addAll);
         });
 
     Map<String, DescribedGroup> descriptions = new HashMap<>();
@@ -95,7 +89,10 @@ public final class KafkaGroupAdmin implements GroupAdmin {
         descriptions.put(result.id(), result.description());
       } else if (result.errorCode() != ErrorCode.GROUP_ID_NOT_FOUND.code()) {
         onFailure.accept(
-            ClusterException.describe(result.errorCode(), null, "describe some groups"));
+            new GroupFailure(
+                "group " + result.id(),
+                ErrorCode.forCode(result.errorCode()),
+                ClusterException.describe(result.errorCode(), null, "describe some groups")));
       }
     }
     return descriptions;
@@ -105,19 +102,8 @@ public final class KafkaGroupAdmin implements GroupAdmin {
   public void forEachOffsets(
       List<ListedGroup> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
-      Consumer<String> onFailure) {
-    List<ListGroupsEntry> coordinated =
-        groups.stream()
-            .map(
-                group ->
-                    new ListGroupsEntry(
-                        group.id(),
-                        group.coordinatorId(),
-                        group.type() == GroupType.SHARE ? "share" : "",
-                        "",
-                        group.state()))
-            .toList();
-    CommittedOffsets.forEach(kafka, coordinated, onGroup, onFailure);
+      Consumer<GroupFailure> onFailure) {
+    CommittedOffsets.forEach(kafka, groups, onGroup, onFailure);
   }
 
   @Override
@@ -133,15 +119,14 @@ public final class KafkaGroupAdmin implements GroupAdmin {
         List.of(group),
         (groupId, positions) -> offsets.putAll(positions),
         failure -> {
-          throw OperationException.unavailable(failure);
+          throw OperationException.unavailable(failure.message());
         });
     return new Snapshot(group, result.description(), offsets);
   }
 
   /**
    * Finds a group by listing all groups. FindCoordinator is avoided because it does not return the
-   * group's type. It would also create the offsets topic, and viewing a page must have no side
-   * effects.
+   * group's type. It would also create the offsets topic, and reading must have no side effects.
    */
   private ListedGroup find(String id) {
     List<String> failures = new ArrayList<>();
@@ -171,144 +156,63 @@ public final class KafkaGroupAdmin implements GroupAdmin {
 
   @Override
   public void setOffsets(ListedGroup group, Map<PartitionId, Long> offsets) {
-    Map<PartitionId, Short> errors =
+    Map<PartitionId, OffsetCalls.GroupOffset> commits = new TreeMap<>();
+    offsets.forEach((id, offset) -> commits.put(id, new OffsetCalls.GroupOffset(offset, "")));
+    KafkaCall<?, Map<PartitionId, AdminError>> call =
         group.type() == GroupType.SHARE
-            ? alterStartOffsets(group, offsets)
-            : commit(group, offsets);
-    errors.values().removeIf(error -> error == 0);
+            ? OffsetCalls.alterShare(group.id(), offsets)
+            : OffsetCalls.commit(group.id(), commits);
+    Map<PartitionId, AdminError> errors = new TreeMap<>();
+    errors.putAll(kafka.ask(admin -> admin.askCoordinator(group.id(), call, AdminError::first)));
+    errors.values().removeIf(error -> !error.failed());
     if (errors.isEmpty()) {
       return;
     }
-    PartitionId first = Collections.min(errors.keySet());
-    short error = Objects.requireNonNull(errors.get(first));
+    AdminError error = AdminError.first(errors);
     rejectIfActive(group, error, "reset the offsets of");
-    int applied = offsets.size() - errors.size();
     KafkaErrorTranslator.check(
         error,
-        null,
         "reset the offset of "
-            + first
+            + Collections.min(errors.keySet())
             + (errors.size() > 1
                 ? " and " + NumberAndTimeFormatter.count(errors.size() - 1, "other partition")
                 : "")
-            + (applied > 0 ? ", although the other offsets were reset" : ""));
-  }
-
-  private Map<PartitionId, Short> commit(ListedGroup group, Map<PartitionId, Long> offsets) {
-    var topics =
-        PartitionId.byTopic(
-            offsets,
-            (index, offset) -> new OffsetCommit.Request.Partition(index, offset, -1, -1, ""),
-            (name, partitions) -> new OffsetCommit.Request.Topic(name, Uuid.ZERO, partitions));
-    OffsetCommit.Response response =
-        kafka.send(
-            group.coordinatorId(),
-            KafkaCall.of(
-                    new OffsetCommit.Request(group.id(), -1, "", null, -1, topics),
-                    OffsetCommit.Response.class)
-                .versions(2, LAST_COMMIT_VERSION_WITH_TOPIC_NAMES));
-    Map<PartitionId, Short> errors = new HashMap<>();
-    for (OffsetCommit.Response.Topic topic : response.topics()) {
-      topic
-          .partitions()
-          .forEach(
-              p -> errors.put(new PartitionId(topic.name(), p.partitionIndex()), p.errorCode()));
-    }
-    return errors;
-  }
-
-  private Map<PartitionId, Short> alterStartOffsets(
-      ListedGroup group, Map<PartitionId, Long> offsets) {
-    var topics =
-        PartitionId.byTopic(
-            offsets,
-            AlterShareGroupOffsets.Request.Partition::new,
-            AlterShareGroupOffsets.Request.Topic::new);
-    AlterShareGroupOffsets.Response response =
-        kafka.send(
-            group.coordinatorId(),
-            KafkaCall.of(
-                new AlterShareGroupOffsets.Request(group.id(), topics),
-                AlterShareGroupOffsets.Response.class));
-    rejectIfActive(group, response.errorCode(), "reset the offsets of");
-    KafkaErrorTranslator.check(
-        response.errorCode(), response.errorMessage(), "reset the offsets of group " + group.id());
-    Map<PartitionId, Short> errors = new HashMap<>();
-    for (AlterShareGroupOffsets.Response.Topic topic : response.responses()) {
-      topic
-          .partitions()
-          .forEach(
-              p ->
-                  errors.put(
-                      new PartitionId(topic.topicName(), p.partitionIndex()), p.errorCode()));
-    }
-    return errors;
+            + (errors.size() < offsets.size() ? ", although the other offsets were reset" : ""));
   }
 
   @Override
   public void deleteOffsets(Snapshot snapshot, String topic, List<Integer> partitions) {
     ListedGroup group = snapshot.group();
-    List<Short> errors = new ArrayList<>();
-    if (group.type() == GroupType.SHARE) {
-      var request =
-          new DeleteShareGroupOffsets.Request(
-              group.id(), List.of(new DeleteShareGroupOffsets.Request.Topic(topic)));
-      var response =
-          kafka.send(
-              group.coordinatorId(), KafkaCall.of(request, DeleteShareGroupOffsets.Response.class));
-      errors.add(response.errorCode());
-      response.responses().forEach(result -> errors.add(result.errorCode()));
-    } else {
-      var indexes = partitions.stream().map(OffsetDelete.Request.Partition::new).toList();
-      var request =
-          new OffsetDelete.Request(
-              group.id(), List.of(new OffsetDelete.Request.Topic(topic, indexes)));
-      var response =
-          kafka.send(group.coordinatorId(), KafkaCall.of(request, OffsetDelete.Response.class));
-      errors.add(response.errorCode());
-      response
-          .topics()
-          .forEach(result -> result.partitions().forEach(p -> errors.add(p.errorCode())));
+    AdminError error =
+        change(
+            group,
+            group.type() == GroupType.SHARE
+                ? OffsetCalls.deleteShare(group.id(), topic)
+                : OffsetCalls.delete(group.id(), topic, partitions));
+    if (error.is(ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC)) {
+      throw OperationException.conflict(
+          "Group %s still subscribes to %s. Stop the consumers of that topic first."
+              .formatted(group.id(), topic));
     }
-    for (short error : errors) {
-      if (error == ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC.code()) {
-        throw OperationException.conflict(
-            "Group "
-                + group.id()
-                + " still subscribes to "
-                + topic
-                + ". Stop the consumers of that topic first.");
-      }
-      rejectIfActive(group, error, "delete offsets of");
-      KafkaErrorTranslator.check(
-          error, null, "delete the offsets of group " + group.id() + " in " + topic);
-    }
+    rejectIfActive(group, error, "delete offsets of");
+    KafkaErrorTranslator.check(error, "delete the offsets of group " + group.id() + " in " + topic);
   }
 
   @Override
   public void delete(ListedGroup group) {
-    DeleteGroups.Response.DeletableGroupResult result =
-        kafka
-            .send(
-                group.coordinatorId(),
-                KafkaCall.of(
-                    new DeleteGroups.Request(List.of(group.id())), DeleteGroups.Response.class))
-            .results()
-            .get(0);
-    rejectIfActive(group, result.errorCode(), "delete");
-    KafkaErrorTranslator.check(
-        result.errorCode(), result.errorMessage(), "delete group " + group.id());
+    AdminError error = change(group, GroupCalls.delete(group.id()));
+    rejectIfActive(group, error, "delete");
+    KafkaErrorTranslator.check(error, "delete group " + group.id());
   }
 
-  /**
-   * Throws a "group is still active" error if the error code shows that a member has joined since
-   * the group was found to be empty.
-   */
-  private static void rejectIfActive(ListedGroup group, short errorCode, String attempt) {
-    ErrorCode error = ErrorCode.forCode(errorCode);
-    if (error == ErrorCode.NON_EMPTY_GROUP
-        || error == ErrorCode.UNKNOWN_MEMBER_ID
-        || error == ErrorCode.REBALANCE_IN_PROGRESS) {
+  private AdminError change(ListedGroup group, KafkaCall<?, AdminError> call) {
+    return kafka.ask(admin -> admin.askCoordinator(group.id(), call, error -> error));
+  }
+
+  /** Throws if the error shows that a member has joined since the group was found to be empty. */
+  private static void rejectIfActive(ListedGroup group, AdminError error, String attempt) {
+    if (error.is(
+        ErrorCode.NON_EMPTY_GROUP, ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.REBALANCE_IN_PROGRESS)) {
       throw group.stillActive(attempt);
     }
   }

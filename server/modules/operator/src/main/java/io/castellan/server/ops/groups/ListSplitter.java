@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Splits a list into batches, so that the console can send several small Kafka requests instead of
- * one large request.
+ * Splits a list into batches, so that a caller can send several small Kafka requests instead of one
+ * large request.
  */
 final class ListSplitter {
   private ListSplitter() {}

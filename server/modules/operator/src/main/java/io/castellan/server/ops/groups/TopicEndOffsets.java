@@ -1,5 +1,6 @@
 package io.castellan.server.ops.groups;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
@@ -17,23 +18,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches topic metadata and the ranges of the logs during one console request, so that each topic
- * is fetched only once.
+ * Caches topic metadata and the ranges of the logs during one request, so that each topic is
+ * fetched only once.
  */
-public final class TopicEndOffsets {
+final class TopicEndOffsets {
   private final KafkaClusterClient kafka;
   private final Consumer<String> onFailure;
   private final Map<String, Metadata.Response.Topic> topics = new HashMap<>();
   private final Map<PartitionId, LogRange> logs = new HashMap<>();
 
   /** Creates an empty cache. {@code onFailure} receives the reasons for missing end offsets. */
-  public TopicEndOffsets(KafkaClusterClient kafka, Consumer<String> onFailure) {
+  TopicEndOffsets(KafkaClusterClient kafka, Consumer<String> onFailure) {
     this.kafka = kafka;
     this.onFailure = onFailure;
   }
 
   /** Fetches the metadata and end offsets of those given topics that are not cached yet. */
-  public void load(Stream<String> names) {
+  void load(Stream<String> names) {
     List<String> missing = names.distinct().filter(name -> !topics.containsKey(name)).toList();
     if (missing.isEmpty()) {
       return;
@@ -54,18 +55,26 @@ public final class TopicEndOffsets {
    * Returns whether the partition exists and the user may describe it. Its topic must already be in
    * this cache.
    */
-  public boolean exists(PartitionId id) {
+  boolean exists(PartitionId id) {
     Metadata.Response.Topic topic = topics.get(id.topic());
     return topic != null && id.partition() >= 0 && id.partition() < topic.partitions().size();
   }
 
+  /** Returns why a topic could not be described, or {@code NONE} if it was or is gone. */
+  ErrorCode error(String name) {
+    Metadata.Response.Topic topic = topics.get(name);
+    return topic == null || topic.errorCode() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code()
+        ? ErrorCode.NONE
+        : ErrorCode.forCode(topic.errorCode());
+  }
+
   /** Returns the cached range of a partition's log, or null if it is unknown. */
-  public @Nullable LogRange log(PartitionId id) {
+  @Nullable LogRange log(PartitionId id) {
     return logs.get(id);
   }
 
   /** Returns a group's lag in a partition, or null if it has no position or the log is unknown. */
-  public @Nullable Long lag(PartitionId id, @Nullable Position position) {
+  @Nullable Long lag(PartitionId id, @Nullable Position position) {
     LogRange log = logs.get(id);
     return log == null || position == null ? null : position.lag(log);
   }
@@ -74,7 +83,7 @@ public final class TopicEndOffsets {
    * Returns the total consumer lag over the given partitions. Partitions with unknown lag are
    * skipped; if all are unknown, returns null.
    */
-  public @Nullable Long totalLag(Map<PartitionId, Position> positions) {
+  @Nullable Long totalLag(Map<PartitionId, Position> positions) {
     return positions.entrySet().stream()
         .map(entry -> lag(entry.getKey(), entry.getValue()))
         .filter(Objects::nonNull)
@@ -86,7 +95,7 @@ public final class TopicEndOffsets {
    * Looks up the first offset at or after a timestamp in each given partition; see {@link
    * PartitionOffsetLookup#search}.
    */
-  public Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> search(
+  Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> search(
       Collection<PartitionId> partitions, long timestamp) {
     Map<PartitionId, Long> timestamps = new HashMap<>();
     partitions.forEach(id -> timestamps.put(id, timestamp));

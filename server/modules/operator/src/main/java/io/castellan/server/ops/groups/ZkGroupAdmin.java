@@ -58,11 +58,11 @@ public final class ZkGroupAdmin implements GroupAdmin {
 
   @Override
   public Map<String, DescribedGroup> describe(
-      List<ListedGroup> groups, Consumer<String> onFailure) {
+      List<ListedGroup> groups, Consumer<GroupFailure> onFailure) {
     try {
       return describe(groups);
     } catch (OperationException e) {
-      onFailure.accept(e.getMessage());
+      onFailure.accept(GroupFailure.unavailable(e.getMessage()));
       return Map.of();
     }
   }
@@ -105,7 +105,7 @@ public final class ZkGroupAdmin implements GroupAdmin {
   public void forEachOffsets(
       List<ListedGroup> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
-      Consumer<String> onFailure) {
+      Consumer<GroupFailure> onFailure) {
     try {
       for (List<ListedGroup> batch : ListSplitter.of(groups, GROUPS_PER_BATCH)) {
         Map<String, Map<PartitionId, String>> texts = readPartitions(batch, "offsets");
@@ -113,7 +113,7 @@ public final class ZkGroupAdmin implements GroupAdmin {
             g -> onGroup.accept(g.id(), parseOffsets(texts.getOrDefault(g.id(), Map.of()))));
       }
     } catch (OperationException e) {
-      onFailure.accept(e.getMessage());
+      onFailure.accept(GroupFailure.unavailable(e.getMessage()));
     }
   }
 

@@ -1,8 +1,7 @@
-package io.castellan.server.kafka.tool;
+package io.castellan.server.command;
 
-import io.castellan.server.kafka.common.GroupLag;
-import io.castellan.server.lag.LogRange;
 import io.castellan.server.logging.LogMessageEscaper;
+import io.castellan.server.ops.groups.LagReport;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,16 +14,16 @@ import java.util.concurrent.TimeUnit;
  * Prints group lag as a table, largest first. From the second refresh on, it adds each group's
  * consumption rate and the time needed to catch up at that rate.
  */
-final class ConsumerLagTablePrinter {
+final class LagTable {
   private final boolean partitions;
   private final boolean watchMode;
   private final PrintStream out;
   private Map<String, Row> previousRows = new HashMap<>();
   private long previousNanos;
 
-  ConsumerLagTablePrinter(ConsumerLagToolOptions options, PrintStream out) {
-    this.partitions = options.partitions;
-    this.watchMode = options.isWatchMode();
+  LagTable(boolean partitions, boolean watchMode, PrintStream out) {
+    this.partitions = partitions;
+    this.watchMode = watchMode;
     this.out = out;
   }
 
@@ -39,7 +38,7 @@ final class ConsumerLagTablePrinter {
     }
   }
 
-  void print(List<GroupLag> lags, long nowNanos) {
+  void print(List<LagReport.Entry> lags, long nowNanos) {
     List<Row> rows = toRows(lags);
     int groupWidth = width(rows.stream().map(Row::group).toList(), "GROUP");
     int topicWidth = width(rows.stream().map(Row::topicOrPartition).toList(), "TOPIC");
@@ -62,16 +61,16 @@ final class ConsumerLagTablePrinter {
     previousNanos = nowNanos;
   }
 
-  private List<Row> toRows(List<GroupLag> lags) {
+  private List<Row> toRows(List<LagReport.Entry> lags) {
     Map<String, Row> rows = new LinkedHashMap<>();
-    for (GroupLag lag : lags) {
+    for (LagReport.Entry lag : lags) {
       String topicOrPartition = partitions ? lag.partition().toString() : lag.partition().topic();
       Row row =
           new Row(
               LogMessageEscaper.escape(lag.group()),
               topicOrPartition,
               consumedUpTo(lag),
-              lag.records());
+              lag.position().lag(lag.log()));
       rows.merge(row.name(), row, Row::plus);
     }
     List<Row> sorted = new ArrayList<>(rows.values());
@@ -80,9 +79,9 @@ final class ConsumerLagTablePrinter {
   }
 
   /** Records that are deleted behind a committed offset must not look as if they were consumed. */
-  private static long consumedUpTo(GroupLag lag) {
-    LogRange log = lag.log();
-    return lag.position().isCommitted() || log == null ? lag.position().offset() : log.start();
+  private static long consumedUpTo(LagReport.Entry lag) {
+
+    return lag.position().isCommitted() ? lag.position().offset() : lag.log().start();
   }
 
   private static String timeLeft(long records, long perSecond) {

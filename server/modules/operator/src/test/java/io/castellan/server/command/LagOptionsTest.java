@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tool;
+package io.castellan.server.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -13,14 +13,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ConsumerLagToolOptionsTest {
+class LagOptionsTest {
   @Test
   void watchIntervalIsOptional() {
     assertEquals(0, parse().watchIntervalSeconds);
     assertEquals(2, parse("--watch").watchIntervalSeconds);
     assertEquals(7, parse("--watch", "7").watchIntervalSeconds);
     assertEquals(2, parse("--watch", "7", "--watch").watchIntervalSeconds);
-    ConsumerLagToolOptions options = parse("--watch", "--group", "g", "--partitions");
+    LagCommand options = parse("--watch", "--group", "g", "--partitions");
     assertEquals(2, options.watchIntervalSeconds);
     assertEquals("g", options.group);
     assertTrue(options.partitions);
@@ -58,8 +58,8 @@ class ConsumerLagToolOptionsTest {
         assertThrows(ConfigException.class, () -> parse(arguments)).getMessage());
   }
 
-  private static ConsumerLagToolOptions parse(String... arguments) {
-    var options = new ConsumerLagToolOptions();
+  private static LagCommand parse(String... arguments) {
+    var options = new LagCommand();
     CommandLineParser.parse(options, List.of(arguments));
     return options;
   }

@@ -1,18 +1,20 @@
-package io.castellan.server.ops.client;
+package io.castellan.server.ops.groups;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.OffsetCalls;
 import io.castellan.server.kafkaclient.admin.OffsetCalls.FetchedOffsets;
 import io.castellan.server.lag.Position;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -22,7 +24,7 @@ import java.util.function.Consumer;
  * Fetches the committed offsets of many groups, in batches and from their coordinators in parallel.
  * The brokers omit the topics that the user may not describe.
  */
-public final class CommittedOffsets {
+final class CommittedOffsets {
   /**
    * The maximum number of groups per offset request. It limits the response size and the time that
    * one request occupies a coordinator.
@@ -38,46 +40,71 @@ public final class CommittedOffsets {
       int coordinatorId, List<String> groupIds, CompletableFuture<List<FetchedOffsets>> results) {}
 
   /**
-   * Passes each group's committed offsets to a callback, and each distinct error message once to
-   * {@code onFailure}. Only one response per coordinator is held in memory at a time.
+   * Passes each group's committed offsets to a callback. Only one response per coordinator is held
+   * in memory at a time.
    */
-  public static void forEach(
+  static void forEach(
       KafkaClusterClient kafka,
-      Collection<ListGroupsEntry> groups,
+      Collection<ListedGroup> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
-      Consumer<String> onFailure) {
-    Set<ErrorCode> reportedErrors = new HashSet<>();
-    Consumer<FetchedOffsets> onResult =
-        result -> {
-          if (!result.error().failed()) {
-            Map<PartitionId, Position> positions = new HashMap<>();
-            result
-                .offsets()
-                .forEach((id, at) -> positions.put(id, new Position(at.offset(), at.lag())));
-            onGroup.accept(result.group(), positions);
-          } else if (reportedErrors.add(result.error().code())) {
-            onFailure.accept(
-                result.error().describe("fetch the offsets of group " + result.group()));
-          }
-        };
+      Consumer<GroupFailure> onFailure) {
+    Map<ErrorCode, String> messages = new EnumMap<>(ErrorCode.class);
     for (boolean share : new boolean[] {false, true}) {
       Map<Integer, List<String>> remaining = new TreeMap<>();
-      for (ListGroupsEntry group : groups) {
-        if (group.isShareGroup() == share) {
+      for (ListedGroup group : groups) {
+        if ((group.type() == GroupType.SHARE) == share) {
           remaining.computeIfAbsent(group.coordinatorId(), id -> new ArrayList<>()).add(group.id());
         }
       }
       while (!remaining.isEmpty()) {
         for (Batch batch : sendNextBatches(kafka, remaining, share)) {
           try {
-            await(kafka, batch, share).forEach(onResult);
+            for (FetchedOffsets result : await(kafka, batch, share)) {
+              failures(result, messages).forEach(onFailure);
+              if (!result.error().failed()) {
+                onGroup.accept(result.group(), positions(result));
+              }
+            }
           } catch (OperationException e) {
             remaining.remove(batch.coordinatorId());
-            onFailure.accept(e.getMessage());
+            onFailure.accept(GroupFailure.unavailable(e.getMessage()));
           }
         }
       }
     }
+  }
+
+  private static Map<PartitionId, Position> positions(FetchedOffsets result) {
+    Map<PartitionId, Position> positions = new HashMap<>();
+    result.offsets().forEach((id, at) -> positions.put(id, new Position(at.offset(), at.lag())));
+    return positions;
+  }
+
+  /** All groups with one error get the first one's message, so that a list has few warnings. */
+  private static List<GroupFailure> failures(
+      FetchedOffsets result, Map<ErrorCode, String> messages) {
+    Map<String, AdminError> errors = new LinkedHashMap<>();
+    if (result.error().failed()) {
+      errors.put("group " + result.group(), result.error());
+    }
+    result
+        .failures()
+        .forEach(
+            (id, error) -> {
+              // A deleted topic has no lag.
+              if (!error.is(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)) {
+                errors.put(result.group() + " in " + id, error);
+              }
+            });
+    List<GroupFailure> failures = new ArrayList<>();
+    errors.forEach(
+        (subject, error) -> {
+          String message =
+              messages.computeIfAbsent(
+                  error.code(), code -> error.describe("fetch the offsets of " + subject));
+          failures.add(new GroupFailure(subject, error.code(), message));
+        });
+    return failures;
   }
 
   /**
@@ -104,9 +131,15 @@ public final class CommittedOffsets {
     try {
       return KafkaClusterClient.await(batch.results());
     } catch (OperationException e) {
-      if (share || e.status() != UNSUPPORTED) {
+      if (e.status() != UNSUPPORTED) {
         throw e;
       }
+    }
+    if (share) {
+      var error = new AdminError(ErrorCode.UNSUPPORTED_VERSION, null);
+      return batch.groupIds().stream()
+          .map(id -> new FetchedOffsets(id, error, Map.of(), Map.of()))
+          .toList();
     }
     List<CompletableFuture<FetchedOffsets>> pending = new ArrayList<>();
     for (String groupId : batch.groupIds()) {

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tool;
+package io.castellan.server.command;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -14,12 +14,15 @@ import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.cli.CommandRunner;
+import io.castellan.server.cli.Terminal;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -27,13 +30,14 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the lag tool against a broker that has share groups but cannot report their lag. */
-class ConsumerLagToolOldBrokerTest {
+class LagOldBrokerTest {
   private static final short SHARE_OFFSETS = ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS.id();
 
   private ServerSocket server;
@@ -81,8 +85,11 @@ class ConsumerLagToolOldBrokerTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
     int exitCode =
-        ConsumerLagTool.run(
-            List.of("--bootstrap-server", "127.0.0.1:" + server.getLocalPort()), out, out);
+        CommandRunner.run(
+            new LagCommand(),
+            List.of("--bootstrap-server", "127.0.0.1:" + server.getLocalPort()),
+            new Terminal(InputStream.nullInputStream(), out, out, false, false),
+            Map.of());
     String text = bytes.toString(StandardCharsets.UTF_8).strip();
     return exitCode + " " + text.replaceAll("\\R", "/").replaceAll(" +", " ");
   }
