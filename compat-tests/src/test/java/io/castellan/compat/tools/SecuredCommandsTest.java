@@ -1,19 +1,16 @@
 package io.castellan.compat.tools;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import io.castellan.compat.harness.KraftServer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the everyday commands on a secured Apache Kafka, and reads back what they write with
  * Apache's clients. The tests share the broker, so each uses names of its own.
  */
-class SecuredCommandsTest {
+class SecuredCommandsTest implements AdminCommandScenarios {
   private static SecuredCluster cluster;
 
   @BeforeAll
@@ -28,9 +25,9 @@ class SecuredCommandsTest {
 
   // Topics, groups and access
 
-  @Test
-  void superUserLogsIn() throws Exception {
-    assertEquals(1, cluster.admin().describeCluster().nodes().get().size());
+  @Override
+  public SecuredCluster cluster() {
+    return cluster;
   }
 
   // Records and schemas
