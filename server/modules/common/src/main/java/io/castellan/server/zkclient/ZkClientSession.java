@@ -267,11 +267,15 @@ final class ZkClientSession {
     password = response.password();
     sessionId = response.sessionId();
     lastConnectedNanos = System.nanoTime();
+    afterLogin(source, () -> establish(source, isNew));
+  }
+
+  private void afterLogin(ZkClientConnection source, Runnable next) {
     SaslClientLogin login = settings.login();
     if (login == null) {
-      establish(source, isNew);
+      next.run();
     } else {
-      source.login(login, () -> establish(source, isNew));
+      source.login(login, next);
     }
   }
 
@@ -298,7 +302,8 @@ final class ZkClientSession {
    */
   private void closeAbandonedSession(ZkClientConnection source, boolean alive) {
     if (alive) {
-      source.sendCloseSession(nextXid());
+      // A server that requires SASL refuses even this without a login.
+      afterLogin(source, () -> source.sendCloseSession(nextXid()));
     } else {
       connector.onConnected();
       abandoned = null;
