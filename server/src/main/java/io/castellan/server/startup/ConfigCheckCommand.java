@@ -6,8 +6,10 @@ import io.castellan.server.kafka.tier.RemoteLogManager;
 import io.castellan.server.logging.config.LogConfigException;
 import io.castellan.server.logging.config.LogSetup;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** {@code castellan check}: validates the config of {@code castellan run} without starting. */
 public final class ConfigCheckCommand {
@@ -51,7 +53,7 @@ public final class ConfigCheckCommand {
     if (config.kraft() != null) {
       ConfigChecker.checkMetadataLog(config.kraft());
     }
-    warnings.addAll(SideDoors.warnings(config, systemProperties));
+    warnings.addAll(SideDoors.warnings(config, withJmxOptions(systemProperties, environment)));
     warnings.forEach(warning -> lines.add("Warning: " + warning));
     lines.add(
         "The configuration is valid"
@@ -59,5 +61,21 @@ public final class ConfigCheckCommand {
                 ? ""
                 : ", with " + warnings.size() + (warnings.size() == 1 ? " warning" : " warnings")));
     return lines;
+  }
+
+  /**
+   * The script keeps these options from this JVM, which would otherwise open the server's JMX port.
+   */
+  private static Map<String, String> withJmxOptions(
+      Map<String, String> systemProperties, Map<String, String> environment) {
+    Map<String, String> all = new HashMap<>(systemProperties);
+    Pattern option = Pattern.compile("-D(com\\.sun\\.management\\.[\\w.]+)=(\\S*)");
+    for (String variable : List.of("JVMFLAGS", "SERVER_JVMFLAGS", "CASTELLAN_OPTS")) {
+      option
+          .matcher(environment.getOrDefault(variable, ""))
+          .results()
+          .forEach(found -> all.put(found.group(1), found.group(2)));
+    }
+    return all;
   }
 }

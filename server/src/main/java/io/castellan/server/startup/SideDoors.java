@@ -249,19 +249,9 @@ public final class SideDoors {
     }
   }
 
-  /**
-   * The script gives {@code castellan check} these properties with a prefix, so that its JVM opens
-   * no port.
-   */
   private void checkJmx(Map<String, String> systemProperties) {
     String prefix = "com.sun.management.jmxremote.";
-    Function<String, String> jmx =
-        name ->
-            systemProperties
-                .getOrDefault(
-                    prefix + name,
-                    systemProperties.getOrDefault("castellan.checked." + prefix + name, ""))
-                .strip();
+    Function<String, String> jmx = name -> systemProperties.getOrDefault(prefix + name, "").strip();
     boolean needsCertificate =
         !jmx.apply("ssl").equalsIgnoreCase("false")
             && Boolean.parseBoolean(jmx.apply("ssl.need.client.auth"));

@@ -79,6 +79,18 @@ class SideDoorsTest {
   }
 
   @Test
+  void checkFindsJmxInTheServersVariable() throws IOException {
+    load(
+        "listeners=PLAINTEXT://localhost:1 zookeeper.set.acl=true authorizer.class.name=kafka.security.authorizer.AclAuthorizer");
+    var arguments =
+        ServerCommandLineOptions.parse(
+            List.of("--server-properties=" + directory.resolve("server.properties")));
+    assertLinesMatch(
+        List.of("Warning: JMX.*", ".*with 1 warning"),
+        ConfigCheckCommand.run(arguments, Map.of("CASTELLAN_OPTS", OPEN_JMX), Map.of()));
+  }
+
+  @Test
   void aDevelopmentNodeHasNoSideDoors() throws IOException {
     String plain =
         "listeners=PLAINTEXT://localhost:1 castellan.schema.registry.listener=:2 -Dcastellan.metrics.port=3 "
