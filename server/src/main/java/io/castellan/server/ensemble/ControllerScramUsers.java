@@ -43,9 +43,13 @@ public final class ControllerScramUsers {
     return withListedUsers(users, settings, hash == null ? List.of() : List.of(hash));
   }
 
-  /** Adds those credentials of {@code castellan.initial.scram.users} that {@code users} lacks. */
+  /** Adds those credentials of {@code castellan.initial.scram.*} that {@code users} lacks. */
   public static Map<String, Map<String, String>> withListedUsers(
       Map<String, Map<String, String>> users, Settings settings, List<ScramHash> hashes) {
+    InitialScramUsers.credentials(settings)
+        .forEach(
+            (user, stored) ->
+                stored.forEach(users.computeIfAbsent(user, name -> new TreeMap<>())::putIfAbsent));
     String listed = settings.originals().get(InitialScramUsers.KEY);
     if (listed == null) {
       return users;
@@ -61,7 +65,8 @@ public final class ControllerScramUsers {
     return users;
   }
 
-  private static String credential(ScramHash hash, String password) {
+  /** Returns the stored form of a password, with a new salt. */
+  public static String credential(ScramHash hash, String password) {
     byte[] salt = new byte[SALT_BYTES];
     new SecureRandom().nextBytes(salt);
     return hash.credential(salt, hash.saltedPassword(password, salt, ITERATIONS), ITERATIONS)

@@ -123,6 +123,10 @@ public record ServerConfig(
       variables.put("RABBITMQ_NODENAME", name);
     }
     String file = broker.settings().getString(AMQP_FILE);
+    if (file != null) {
+      variables.put(
+          "CASTELLAN_CONF_DIR", String.valueOf(Path.of(file).toAbsolutePath().getParent()));
+    }
     return withAmqp(
         AmqpConfig.besideBroker(file == null ? null : Path.of(file), dataDir, variables));
   }

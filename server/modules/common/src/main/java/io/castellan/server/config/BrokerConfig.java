@@ -234,6 +234,7 @@ public record BrokerConfig(
     if (users != null) {
       InitialScramUsers.parse(users);
     }
+    InitialScramUsers.credentials(settings);
   }
 
   /** Returns the warnings about the keys in server.properties, which the broker logs at startup. */

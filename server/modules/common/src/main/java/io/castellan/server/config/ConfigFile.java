@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConfigFile {
   private static final int MAX_HINTS = 3;
+  private static final String RELATIVE_PATHS_KEY = "castellan.paths.relative.to.config";
 
   private final Path path;
   private final ConfigFileCharsetDecoder text;
@@ -85,7 +86,39 @@ final class ConfigFile {
    * @throws ConfigException naming the file
    */
   static ConfigFile ofKafka(Path file) {
-    return new ConfigFile(file, ValueCleanupRules::ofKafka);
+    ConfigFile config = new ConfigFile(file, ValueCleanupRules::ofKafka);
+    if (Boolean.parseBoolean(config.values.getOrDefault(RELATIVE_PATHS_KEY, "").strip())) {
+      config.values.replaceAll(config::besideFile);
+      config.literal.replaceAll(config::besideFile);
+    }
+    return config;
+  }
+
+  /** Resolves the relative paths in a key's value against the directory of this file. */
+  private String besideFile(String key, String value) {
+    ValueCleanupRules syntax = ValueCleanupRules.ofKafka(key);
+    boolean isPath =
+        syntax.isPath()
+            || key.matches("castellan\\.console\\..*(\\.location|\\.dir|command\\.config)");
+    if (!isPath) {
+      return value;
+    }
+    String directory = String.valueOf(path.toAbsolutePath().getParent()).replaceFirst("/\\.$", "");
+    boolean isList = syntax == ValueCleanupRules.PATH_LIST;
+    List<String> paths = new ArrayList<>();
+    for (String element : isList ? value.split(",", -1) : new String[] {value}) {
+      String name = element.strip();
+      boolean isRelative = !name.isEmpty() && !name.startsWith("/") && !name.startsWith("${");
+      if (isRelative && isList && directory.contains(",")) {
+        throw new ConfigException(
+            key
+                + ": "
+                + directory
+                + " contains a comma, which separates directories. Use a full path");
+      }
+      paths.add(isRelative ? directory + "/" + name : element);
+    }
+    return String.join(",", paths);
   }
 
   /** Returns the effective values by key. For a duplicate key, the last value wins. */
