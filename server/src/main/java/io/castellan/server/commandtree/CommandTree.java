@@ -19,6 +19,7 @@ import io.castellan.server.console.ConsoleOptions;
 import io.castellan.server.copy.backup.BackupTool;
 import io.castellan.server.copy.backup.RestoreTool;
 import io.castellan.server.copy.mirror.MirrorTool;
+import io.castellan.server.init.InitCommand;
 import io.castellan.server.kafka.tier.orphans.OrphanOptions;
 import io.castellan.server.kafka.tier.s3.S3Config;
 import io.castellan.server.kafka.tier.s3.S3Store;
@@ -68,6 +69,7 @@ public final class CommandTree {
     // Health
 
     // Set-up
+    commands.put("init", InitCommand::new);
 
     // The operator's tools
     commands.put("rebalance", BalanceOptions::new);

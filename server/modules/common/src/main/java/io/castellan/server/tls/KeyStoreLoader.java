@@ -129,6 +129,30 @@ final class KeyStoreLoader {
     }
   }
 
+  /** Returns the private key of a store that must have exactly one. */
+  static KeyStore.PrivateKeyEntry onlyKey(TlsStore store) {
+    try {
+      KeyStore keys = openKeys(store);
+      char[] password = keyPassword(store).toCharArray();
+      checkKeys(keys, password);
+      List<String> aliases = new ArrayList<>();
+      for (String alias : Collections.list(keys.aliases())) {
+        if (keys.entryInstanceOf(alias, KeyStore.PrivateKeyEntry.class)) {
+          aliases.add(alias);
+        }
+      }
+      if (aliases.size() != 1) {
+        throw new KeyStoreException("the store must have one key, but has " + aliases);
+      }
+      return (KeyStore.PrivateKeyEntry)
+          keys.getEntry(aliases.get(0), new KeyStore.PasswordProtection(password));
+    } catch (UnrecoverableKeyException e) {
+      throw invalidStore(store, "the key's password is wrong or missing");
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      throw invalidStore(store, reason(e));
+    }
+  }
+
   private static KeyStore openKeys(TlsStore store) throws IOException, GeneralSecurityException {
     KeyStore keys =
         type(store).equals(PEM) ? fromPem(store, keyPassword(store)) : load(store, password(store));

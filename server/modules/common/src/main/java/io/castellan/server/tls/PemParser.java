@@ -103,12 +103,15 @@ final class PemParser {
   /** Returns a certificate as a PEM block. */
   static String format(X509Certificate certificate) {
     try {
-      return "-----BEGIN CERTIFICATE-----\n"
-          + Base64.getMimeEncoder().encodeToString(certificate.getEncoded())
-          + "\n-----END CERTIFICATE-----\n";
+      return block("CERTIFICATE", certificate.getEncoded());
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("A parsed certificate has no encoding", e);
     }
+  }
+
+  static String block(String label, byte[] contents) {
+    String base64 = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(contents);
+    return "-----BEGIN " + label + "-----\n" + base64 + "\n-----END " + label + "-----\n";
   }
 
   private static byte[] bytes(String base64) throws IOException {

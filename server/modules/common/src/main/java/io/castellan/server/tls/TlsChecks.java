@@ -119,7 +119,7 @@ final class TlsChecks {
   /**
    * Returns a trust manager that, unlike the configured one, checks no names and fetches no CRL.
    */
-  private static X509TrustManager trustManager(List<X509Certificate> issuers)
+  static X509TrustManager trustManager(List<X509Certificate> issuers)
       throws IOException, GeneralSecurityException {
     TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
     factory.init(KeyStoreLoader.trusting(issuers));

@@ -1,0 +1,120 @@
+package io.castellan.server.init;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HostPort;
+import io.netty.util.NetUtil;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * A node's id and addresses.
+ *
+ * @param offset what it adds to each default port
+ */
+record PlannedNode(int id, String host, int offset) {
+  enum Port {
+    KAFKA(9092),
+    CONTROLLER(9093),
+    CONSOLE(8048),
+    REGISTRY(8081),
+    AMQP(5671),
+    MANAGEMENT(15671),
+    AMQP_TOOLS(25672);
+
+    final int standard;
+
+    Port(int standard) {
+      this.standard = standard;
+    }
+  }
+
+  /** The distance between the ports of two nodes on one machine. */
+  private static final int STEP = 100;
+
+  private static final String LABEL = "\\w([\\w-]{0,61}\\w)?";
+
+  /** Plans the node after {@code others}, from a host that may name its Kafka port. */
+  static PlannedNode next(String text, List<PlannedNode> others, int portOffset, boolean amqp) {
+    int id = others.stream().mapToInt(PlannedNode::id).max().orElse(0) + 1;
+    PlannedNode given = parse(id, text);
+    List<PlannedNode> neighbors = others.stream().filter(given::sharesMachine).toList();
+    if (others.stream().anyMatch(other -> other.isLocal() != given.isLocal())) {
+      throw new ConfigException(
+          "%s and %s cannot reach each other, because one is a loopback address. Use names that every machine resolves"
+              .formatted(others.get(0).host, given.host));
+    }
+    boolean hasPort = text.matches("(\\[.*]|[^:]*):[^:]*");
+    PlannedNode node =
+        hasPort ? given : new PlannedNode(id, given.host, portOffset + STEP * neighbors.size());
+    for (int port : node.ports(amqp)) {
+      if (port < 1024 || port > 65_535) {
+        throw new ConfigException(
+            "Node %s would need the port %s, which is not from 1024 to 65535. Change its port or --port-offset"
+                .formatted(id, port));
+      }
+      for (PlannedNode other : neighbors) {
+        if (other.ports(amqp).contains(port)) {
+          throw new ConfigException(
+              "Nodes %s and %s would both use the port %s of %s. Give them ports that are %s apart"
+                  .formatted(other.id, id, port, node.host, STEP));
+        }
+      }
+    }
+    return node;
+  }
+
+  static PlannedNode parse(int id, String text) {
+    HostPort address = HostPort.parse("Node " + id, text, Port.KAFKA.standard);
+    String host = address.host().toLowerCase(Locale.ROOT);
+    byte[] ip = host.contains("%") ? null : NetUtil.createByteArrayFromIpAddressString(host);
+    boolean valid =
+        ip == null
+            ? host.length() <= 253
+                && host.matches(LABEL + "(\\." + LABEL + ")*")
+                && !host.matches("[\\d.]+")
+            : !Arrays.equals(ip, new byte[ip.length]);
+    if (!valid) {
+      throw new ConfigException(
+          text + " is not a host name or IP address that clients can connect to");
+    }
+    return new PlannedNode(
+        id, ip == null ? host : NetUtil.bytesToIpAddress(ip), address.port() - Port.KAFKA.standard);
+  }
+
+  /** Returns the name of the node's directory. */
+  String name() {
+    return "node-" + id;
+  }
+
+  boolean isLocal() {
+    return host.matches("localhost|127\\.[\\d.]+|::1");
+  }
+
+  HostPort address(Port port) {
+    return new HostPort(host, port.standard + offset);
+  }
+
+  /**
+   * Has no host, which means every interface, unless the node is local. Behind NAT, a machine does
+   * not have its name's address.
+   */
+  HostPort bound(Port port) {
+    return new HostPort(isLocal() ? host : "", port.standard + offset);
+  }
+
+  String url(Port port) {
+    return "https://" + address(port);
+  }
+
+  private boolean sharesMachine(PlannedNode other) {
+    return host.equals(other.host) || (isLocal() && other.isLocal());
+  }
+
+  private List<Integer> ports(boolean amqp) {
+    return EnumSet.range(Port.KAFKA, amqp ? Port.AMQP_TOOLS : Port.REGISTRY).stream()
+        .map(port -> port.standard + offset)
+        .toList();
+  }
+}
