@@ -1,6 +1,6 @@
 @import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.amqp.QueueMessages
-@import io.castellan.server.ops.AmqpName
+@import io.castellan.server.console.client.AmqpName
 @import io.castellan.server.ops.records.KeyValueDisplayFormat
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -1,5 +1,5 @@
 @import io.castellan.server.console.amqp.NewMessage
-@import io.castellan.server.ops.AmqpName
+@import io.castellan.server.console.client.AmqpName
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param NewMessage.Form model

@@ -1,7 +1,7 @@
 <%-- The heading and the tabs that the pages of one queue share. --%>
 @import gg.jte.Content
 @import io.castellan.server.console.amqp.QueueSummary
-@import io.castellan.server.ops.AmqpName
+@import io.castellan.server.console.client.AmqpName
 @import io.castellan.server.ops.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -12,11 +12,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the console needs to know about the servers in its own process. The console starts before
+ * What operations need to know about the servers in their own process. The console starts before
  * them, so the results change over time. Any thread may call these methods, and none may block.
  */
 public interface LocalServerStatusProvider {
-  /** Used when the console runs standalone, with no broker or ZooKeeper server in its process. */
+  /** For a command or a standalone console, whose process has no servers. */
   LocalServerStatusProvider NONE = new LocalServerStatusProvider() {};
 
   default HealthSource nodeHealth() {

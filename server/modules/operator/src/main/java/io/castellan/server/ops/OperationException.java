@@ -10,7 +10,7 @@ public sealed class OperationException extends RuntimeException
 
   private final int status;
 
-  /** Creates a failure with an HTTP status. */
+  /** Creates a failure. An HTTP status classifies it, also for commands. */
   public OperationException(int status, String message) {
     super(message, null, false, false);
     this.status = status;

@@ -1,6 +1,6 @@
 package io.castellan.server.ops;
 
-/** Thrown when a broker's response is larger than the console accepts. */
+/** Thrown when a broker's response is larger than the client accepts. */
 public final class ResponseTooLargeException extends OperationException {
   private static final long serialVersionUID = 1L;
 

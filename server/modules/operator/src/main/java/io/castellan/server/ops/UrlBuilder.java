@@ -3,7 +3,7 @@ package io.castellan.server.ops;
 import io.castellan.server.http.HttpTarget;
 import org.jspecify.annotations.Nullable;
 
-/** Builds links to the console's pages from names that may contain any character. */
+/** Builds URLs from names that may contain any character. */
 public final class UrlBuilder {
   private UrlBuilder() {}
 

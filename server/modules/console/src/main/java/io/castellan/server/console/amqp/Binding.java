@@ -2,7 +2,7 @@ package io.castellan.server.console.amqp;
 
 import static io.castellan.server.ops.client.ManagementClient.path;
 
-import io.castellan.server.ops.AmqpName;
+import io.castellan.server.console.client.AmqpName;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;

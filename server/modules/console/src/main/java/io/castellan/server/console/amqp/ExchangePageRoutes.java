@@ -2,9 +2,9 @@ package io.castellan.server.console.amqp;
 
 import static io.castellan.server.ops.client.ManagementClient.path;
 
+import io.castellan.server.console.client.AmqpName;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.ops.AmqpName;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ManagementClient;

@@ -5,9 +5,9 @@ import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.castellan.server.console.client.AmqpName;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.ops.AmqpName;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ManagementClient;

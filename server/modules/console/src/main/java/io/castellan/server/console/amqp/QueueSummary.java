@@ -1,6 +1,6 @@
 package io.castellan.server.console.amqp;
 
-import io.castellan.server.ops.AmqpName;
+import io.castellan.server.console.client.AmqpName;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.client.ApiValue;
 import java.util.ArrayList;

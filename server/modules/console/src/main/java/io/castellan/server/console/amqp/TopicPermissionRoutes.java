@@ -2,10 +2,10 @@ package io.castellan.server.console.amqp;
 
 import static io.castellan.server.ops.client.ManagementClient.path;
 
+import io.castellan.server.console.client.AmqpName;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.ops.AmqpName;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;
 import java.util.List;

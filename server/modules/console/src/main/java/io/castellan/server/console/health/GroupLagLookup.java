@@ -5,11 +5,11 @@ import static io.castellan.server.ops.health.ClusterProblemKind.HIGH_LAG;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.client.DescribePermissionChecker;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.ClusterMetricSample;
 import io.castellan.server.console.history.GrowingLag;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.DescribePermissionChecker;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.health.ClusterHealthInspector;
 import io.castellan.server.ops.health.SampledGroupLag;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.health;
 
+import io.castellan.server.console.client.AmqpName;
 import io.castellan.server.console.groups.GroupUrlParameters;
-import io.castellan.server.ops.AmqpName;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.groups.GroupType;

@@ -3,6 +3,7 @@ package io.castellan.server.console.history;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.ConsoleMetricHistoryConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.ops.OperationException;
@@ -232,7 +233,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
     try {
       KafkaClusterClient client = kafka;
       if (client == null) {
-        client = cluster.kafkaClients().create(security);
+        client = new KafkaClientFactory(cluster).create(security);
         kafka = client;
         sampler = new ClusterMetricSampler(client, restricted, emptyAtMs);
       }

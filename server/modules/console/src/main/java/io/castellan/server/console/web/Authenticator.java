@@ -2,12 +2,12 @@ package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.web.UserSession.AcceptedLogin;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
-import io.castellan.server.ops.client.KafkaClientFactory;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -75,7 +75,7 @@ public final class Authenticator implements AutoCloseable {
     this(
         cluster.config().kafka(),
         cluster.config().clusterName(),
-        cluster.kafkaClients(),
+        new KafkaClientFactory(cluster),
         Clock.SYSTEM);
   }
 

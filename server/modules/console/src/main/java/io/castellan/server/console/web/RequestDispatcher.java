@@ -1,13 +1,13 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.client.KafkaHostAclChecker;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpRouter;
 import io.castellan.server.ops.AmqpLoginException;
 import io.castellan.server.ops.ApiJson;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
-import io.castellan.server.ops.client.KafkaHostAclChecker;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -11,30 +11,30 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The config and transport with which parts of the web console open their own connections to the
- * cluster.
+ * The config and transport with which operations open their own connections. A command states its
+ * target in the console's terms.
  *
- * @param transport the console's event loop
+ * @param transport the event loop of the console or the command
  */
 public record ClusterConnectionConfig(
     ConsoleConfig config, LocalServerStatusProvider servers, NettyTransport transport) {
 
-  /** Returns whether the console is in a controller, whose ZooKeeper server takes no clients. */
+  /** Returns whether this process is a controller, whose ZooKeeper server takes no clients. */
   public boolean isController() {
     return config.zooKeeper() == null && servers.hasZooKeeper();
   }
 
-  /** Returns whether the console has an AMQP section. */
+  /** Returns whether an AMQP server is known. */
   public boolean hasAmqp() {
     return servers.managementApi() != null || config.amqpUrl() != null;
   }
 
-  /** Returns whether the console shows neither Kafka nor ZooKeeper. */
+  /** Returns whether AMQP is known, but neither Kafka nor ZooKeeper. */
   public boolean isAmqpOnly() {
     return config.kafka() == null && config.zooKeeper() == null && hasAmqp();
   }
 
-  /** Returns the management API of a console that {@linkplain #hasAmqp has AMQP}. */
+  /** Returns the management API of a cluster that {@linkplain #hasAmqp has AMQP}. */
   public HttpApi managementApi() {
     HttpUrl url = config.amqpUrl();
     return url == null
@@ -42,17 +42,13 @@ public record ClusterConnectionConfig(
         : new RemoteManagementApi(url);
   }
 
-  /** Returns whether the console knows a schema registry. */
+  /** Returns whether a schema registry is known. */
   public boolean hasRegistry() {
     return config.registryUrl() != null || servers.schemaRegistry() != null;
   }
 
-  /** Returns a factory for clients of the console's Kafka cluster. */
-  public KafkaClientFactory kafkaClients() {
-    return new KafkaClientFactory(transport, this::bootstrapServers);
-  }
-
-  private List<HostPort> bootstrapServers() {
+  /** Returns no addresses without Kafka, or while a broker in this process starts. */
+  public List<HostPort> bootstrapServers() {
     ConsoleKafkaConnectionConfig kafka = config.kafka();
     if (kafka == null) {
       return List.of();

@@ -20,7 +20,7 @@ public final class ConfigUnits {
       Pattern.compile("\\G(\\d{1,19}(?:\\.\\d{1,9})?) *([a-zA-Z]+) *");
   private static final int MAX_CHARS = 64;
 
-  /** Pages show the first name. The units after the one of factor 1 are only read. */
+  /** The first name is shown. The units after the one of factor 1 are only read. */
   private record Unit(long factor, List<String> names) {
     Unit(long factor, String... names) {
       this(factor, List.of(names));

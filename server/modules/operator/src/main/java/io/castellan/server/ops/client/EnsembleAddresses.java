@@ -30,7 +30,7 @@ final class EnsembleAddresses {
       String host = host(member);
       if (WILDCARDS.contains(host) || (isLoopback(host) && !isLocal)) {
         // Skip this ensemble member. Connecting to a wildcard or loopback address would reach the
-        // console's own machine instead.
+        // client's own machine instead.
         continue;
       }
       ServerLine.Client client = member.client();

@@ -35,7 +35,7 @@ public record EnsembleMember(
     /** The ZooKeeper server is unreachable, or its response could not be parsed. */
     UNKNOWN;
 
-    /** Returns the role's name as shown in the web console, such as {@code read-only}. */
+    /** Returns the role's name for people, such as {@code read-only}. */
     public String label() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

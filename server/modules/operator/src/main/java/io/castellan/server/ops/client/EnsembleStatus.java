@@ -55,7 +55,7 @@ public record EnsembleStatus(
     List<EnsembleMember> members = members(ids, responses);
     if (!isAnyServing(members) && isAnyServing(direct)) {
       warnings.add(
-          "The addresses in /zookeeper/config are not reachable from the console, so only the"
+          "The addresses in /zookeeper/config are not reachable from this host, so only the"
               + " servers of the connect string are listed.");
       members = direct;
     } else if (members.size() < known.size()) {

@@ -6,16 +6,16 @@ import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 
 /** Matches IP addresses given as text, without DNS lookups. */
-final class IpAddresses {
+public final class IpAddresses {
   private IpAddresses() {}
 
-  static boolean isLoopback(@Nullable String text) {
+  public static boolean isLoopback(@Nullable String text) {
     InetAddress address = text == null ? null : NetUtil.createInetAddressFromIpAddressString(text);
     return address != null && address.isLoopbackAddress();
   }
 
   /** Returns whether an address matches {@code address} or {@code address/bits}. */
-  static boolean isInRange(String address, String range) {
+  public static boolean isInRange(String address, String range) {
     String[] parts = range.split("/", 2);
     byte[] client = NetUtil.createByteArrayFromIpAddressString(address);
     byte[] network = NetUtil.createByteArrayFromIpAddressString(parts[0]);

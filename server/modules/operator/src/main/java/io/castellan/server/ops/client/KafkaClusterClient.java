@@ -23,9 +23,9 @@ import java.util.function.Predicate;
  * The {@link ClusterClient} of one principal. Thread-safe. Failures are thrown as {@link
  * OperationException}.
  *
- * <p>Never send a request that makes the broker wait, such as a Fetch with a wait time. All
- * anonymous console users share one client, and a broker handles the requests of a connection in
- * order, so the wait would delay them all.
+ * <p>The console must never send a request that makes the broker wait, such as a Fetch with a wait
+ * time. All its anonymous users share one client, and a broker handles the requests of a connection
+ * in order, so the wait would delay them all.
  */
 public final class KafkaClusterClient implements AutoCloseable {
 
@@ -34,6 +34,7 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   private final ClusterClient cluster;
   private final ClusterAdmin admin;
+  private final String softwareName;
 
   /** Creates a command's client, which waits while a controller or a coordinator moves. */
   public KafkaClusterClient(ClusterClient cluster) {
@@ -42,6 +43,12 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   /** Takes the time for which {@link ClusterAdmin} retries. */
   public KafkaClusterClient(ClusterClient cluster, long retryMs) {
+    this(cluster, retryMs, "castellan");
+  }
+
+  /** Also takes the name under which brokers list the connections (KIP-511). */
+  public KafkaClusterClient(ClusterClient cluster, long retryMs, String softwareName) {
+    this.softwareName = softwareName;
     this.cluster = cluster;
     this.admin = new ClusterAdmin(cluster, retryMs);
   }
@@ -101,8 +108,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   /** Returns the APIs and features of any one broker. */
   public ApiVersions.Response apiVersions() {
     return sendToAnyBroker(
-        BlockingKafkaClient.apiVersions(KafkaClientFactory.CLIENT_ID)
-            .versions(0, ALL_FEATURES_VERSION));
+        BlockingKafkaClient.apiVersions(softwareName).versions(0, ALL_FEATURES_VERSION));
   }
 
   /** Sends a request that any broker can serve, trying one broker after another. */

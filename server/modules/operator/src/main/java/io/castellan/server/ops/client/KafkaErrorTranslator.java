@@ -8,12 +8,12 @@ import io.castellan.server.ops.ResponseTooLargeException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Turns the error codes of Kafka responses into messages and HTTP statuses. */
+/** Turns the error codes of Kafka responses into the failures of operations. */
 public final class KafkaErrorTranslator {
   private KafkaErrorTranslator() {}
 
   /**
-   * Throws a {@link OperationException} unless the code means success.
+   * Throws an {@link OperationException} unless the code means success.
    *
    * @param message the broker's error message, if the response has one
    * @param attempt what was attempted, to follow "Cannot", such as {@code create topic orders}
@@ -30,7 +30,7 @@ public final class KafkaErrorTranslator {
     check(error.code().code(), error.message(), attempt);
   }
 
-  /** Makes calls to the cluster, and throws their failure as a {@link OperationException}. */
+  /** Makes calls to the cluster, and throws their failure as an {@link OperationException}. */
   public static <T> T translating(Supplier<T> calls) {
     try {
       return calls.get();
@@ -45,7 +45,7 @@ public final class KafkaErrorTranslator {
       case SASL_AUTHENTICATION_FAILED -> OperationException.unauthenticated(message);
       case MESSAGE_TOO_LARGE -> new ResponseTooLargeException(message);
       case UNSUPPORTED_VERSION -> new OperationException(501, message);
-      case NOT_CONTROLLER -> OperationException.unavailable(message + " The overview says why.");
+
       default -> new OperationException(status(failure.error()), message);
     };
   }

@@ -10,7 +10,7 @@ import java.net.NetworkInterface;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The ZooKeeper server in the console's process, if there is one. Its methods block. */
+/** The ZooKeeper server in this process, if there is one. Its methods block. */
 public record LocalZooKeeper(LocalServerStatusProvider servers) {
 
   /** Returns whether an address leads to this server. The broker may use another ensemble. */

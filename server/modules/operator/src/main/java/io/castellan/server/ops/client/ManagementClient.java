@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls RabbitMQ's management HTTP API as one user, for one console request. A refusal becomes a
- * {@link OperationException} with the server's reason. The methods block.
+ * Calls RabbitMQ's management HTTP API as one user, for one operation. A refusal becomes an {@link
+ * OperationException} with the server's reason. The methods block.
  */
 public final class ManagementClient {
   /** The message for a login that fails without a more helpful reason. */
@@ -30,7 +30,7 @@ public final class ManagementClient {
    * Creates a client.
    *
    * @param authorization the user's Basic credentials, as a header value
-   * @param clientAddress the browser's address, or null if it is unknown
+   * @param clientAddress the user's address, or null if it is unknown
    */
   public ManagementClient(HttpApi api, String authorization, @Nullable String clientAddress) {
     this.api = api;

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Waits until an admin operation is reflected in the brokers' metadata. Brokers learn of an update
- * shortly after it is acknowledged, so the console's next page could otherwise show the old state.
+ * shortly after it is acknowledged, so the next page or command could otherwise show the old state.
  */
 public final class MetadataPropagationWaiter {
   private static final long POLL_INTERVAL_MS = 25;

@@ -36,8 +36,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking ZooKeeper client for one request of a console user. Paths are absolute; {@link
- * #kafkaPath} adds Kafka's chroot. A failure is thrown as a {@link OperationException}.
+ * A blocking ZooKeeper client for one operation of a user. Paths are absolute; {@link #kafkaPath}
+ * adds Kafka's chroot. A failure is thrown as a {@link OperationException}.
  *
  * <p>Methods that take many paths pipeline their requests. They leave out the znodes that do not
  * exist or that the user may not read.
@@ -489,7 +489,7 @@ public final class ZooKeeperClient {
   }
 
   /**
-   * Returns the console exception for a ZooKeeper error code.
+   * Returns the exception for a ZooKeeper error code.
    *
    * @param operation what was attempted, such as {@code delete /app}
    */

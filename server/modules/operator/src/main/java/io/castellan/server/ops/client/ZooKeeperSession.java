@@ -26,8 +26,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ZooKeeper session of one console user. It opens on first use and closes when it is idle or
- * the servers do not respond, so that it never keeps retrying in the background. Thread-safe.
+ * The ZooKeeper session of a command or of one console user. It opens on first use and closes when
+ * it is idle or the servers do not respond, so that it never keeps retrying in the background.
+ * Thread-safe.
  */
 public final class ZooKeeperSession implements AutoCloseable {
   /**
@@ -177,7 +178,7 @@ public final class ZooKeeperSession implements AutoCloseable {
               + ". Check that it is running and has a quorum.");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw OperationException.unavailable("The console is shutting down.");
+      throw OperationException.unavailable("Castellan is shutting down.");
     }
   }
 

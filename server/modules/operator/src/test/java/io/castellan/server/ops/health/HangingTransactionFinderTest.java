@@ -16,9 +16,10 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.ops.client.KafkaClientFactory;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -76,8 +77,12 @@ class HangingTransactionFinderTest {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         NettyTransport transport = NettyTransport.open("test", 1);
         KafkaClusterClient kafka =
-            new KafkaClientFactory(transport, () -> List.of(new HostPort("127.0.0.1", port)))
-                .create(KafkaClientSecurityConfig.NONE)) {
+            new KafkaClusterClient(
+                ClusterClient.open(
+                    transport,
+                    List.of(new HostPort("127.0.0.1", port)),
+                    KafkaClientSecurityConfig.NONE,
+                    new BrokerClientConfig("test", 3_000, 15_000, 1 << 20)))) {
       port = server.getLocalPort();
       new Thread(() -> serve(server), "scripted-broker").start();
       List<SkippedHealthCheck> skipped = new ArrayList<>();

@@ -1,4 +1,4 @@
-package io.castellan.server.ops.client;
+package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.PasswordSaslClientLogin;
@@ -16,6 +16,8 @@ import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.util.List;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the console's clients of one Kafka cluster, each with its own identity. Thread-safe. */
 public final class KafkaClientFactory {
-  static final String CLIENT_ID = "castellan-console";
+  private static final String CLIENT_ID = "castellan-console";
 
   private static final BrokerClientConfig CLIENT_CONFIG =
       new BrokerClientConfig(CLIENT_ID, 3_000, 15_000, 32 << 20);
@@ -44,6 +46,10 @@ public final class KafkaClientFactory {
   public KafkaClientFactory(NettyTransport transport, Supplier<List<HostPort>> bootstrapServers) {
     this.transport = transport;
     this.bootstrapServers = bootstrapServers;
+  }
+
+  public KafkaClientFactory(ClusterConnectionConfig cluster) {
+    this(cluster.transport(), cluster::bootstrapServers);
   }
 
   /**
@@ -83,6 +89,7 @@ public final class KafkaClientFactory {
             bootstrapServers,
             (address, id) ->
                 new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG).async()),
-        RETRY_MS);
+        RETRY_MS,
+        CLIENT_ID);
   }
 }

@@ -1,6 +1,7 @@
-package io.castellan.server.ops.client;
+package io.castellan.server.console.client;
 
 import io.castellan.server.ops.KafkaAcl;
+import io.castellan.server.ops.client.IpAddresses;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

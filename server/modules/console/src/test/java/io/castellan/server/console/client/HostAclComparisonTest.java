@@ -1,4 +1,4 @@
-package io.castellan.server.ops.client;
+package io.castellan.server.console.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;

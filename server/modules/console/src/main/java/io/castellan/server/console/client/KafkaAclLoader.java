@@ -1,4 +1,4 @@
-package io.castellan.server.ops.client;
+package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
@@ -9,6 +9,9 @@ import io.castellan.server.kafkaclient.admin.AclQuery;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.KafkaAcl;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,7 +90,7 @@ final class KafkaAclLoader implements AutoCloseable {
     ConsoleKafkaConnectionConfig access = cluster.config().kafka();
     KafkaClientSecurityConfig security = access == null ? null : access.background();
     if (ownClient == null && security != null) {
-      ownClient = cluster.kafkaClients().create(security);
+      ownClient = new KafkaClientFactory(cluster).create(security);
     }
     return ownClient;
   }

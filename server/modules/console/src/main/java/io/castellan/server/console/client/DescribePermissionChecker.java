@@ -1,8 +1,9 @@
-package io.castellan.server.ops.client;
+package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.server.kafkaclient.admin.GroupCalls;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;

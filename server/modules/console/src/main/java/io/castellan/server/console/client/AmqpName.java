@@ -1,4 +1,6 @@
-package io.castellan.server.ops;
+package io.castellan.server.console.client;
+
+import io.castellan.server.ops.UrlBuilder;
 
 /**
  * The name of a queue, an exchange or a policy. URLs carry it in the query, because proxies decode
