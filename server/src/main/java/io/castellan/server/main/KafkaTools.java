@@ -61,6 +61,9 @@ public final class KafkaTools {
         && System.getProperty("castellan.log.level", "ERROR").equals("ERROR")) {
       skipLogging();
     }
+    // picocli would search every jar for Groovy, and load JDBC.
+    System.setProperty("picocli.disable.closures", "true");
+    System.setProperty("picocli.converters.excludes", "java.sql.*");
     int exitCode = run(words, terminal);
     out.flush();
     IOException loss = output.loss();

@@ -76,6 +76,19 @@ class ProfileCommandTest {
   }
 
   @Test
+  void passwordWithoutAMechanismIsNotTakenForKerberos() throws Exception {
+    Path source =
+        Files.write(
+            home.resolve("client"),
+            List.of(
+                "security.protocol=SASL_PLAINTEXT",
+                "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username=u password=s3cret;"));
+    assertTrue(
+        run(2, "create prod --bootstrap-server p --from " + source)
+            .contains("sasl.mechanism is GSSAPI, the default"));
+  }
+
+  @Test
   void replacingAndDeletingMustBeMeant() throws Exception {
     run(0, "create prod --bootstrap-server first");
     run(1, "create prod --bootstrap-server second");

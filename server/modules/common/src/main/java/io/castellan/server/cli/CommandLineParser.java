@@ -52,7 +52,7 @@ public final class CommandLineParser {
     if (command.getParent() != null) {
       return command;
     }
-    command.setCommandName(command.getCommandName().replace("castellan ", ""));
+
     new CommandLine(CommandSpec.create().name("castellan")).addSubcommand(command);
     addHelp(command);
     boolean lenient = LENIENT.contains(command.getCommandName());

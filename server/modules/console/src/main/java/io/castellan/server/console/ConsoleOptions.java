@@ -100,9 +100,11 @@ public final class ConsoleOptions {
             ? null
             : String.join(",", brokers.stream().map(HostPort::toString).toList());
     ClusterTarget target = ClusterOptions.choice(servers, file, profile).resolve(call);
-    if (target.source() == ClusterTarget.Source.DEFAULT
-        || (target.source() == ClusterTarget.Source.AMBIENT
-            && entries.containsKey(ConsoleConfig.AMQP_URL))) {
+    if (target.source() == ClusterTarget.Source.DEFAULT) {
+      return;
+    } else if (target.source() == ClusterTarget.Source.AMBIENT
+        && entries.containsKey(
+            ConsoleConfig.AMQP_URL)) { // An empty --rabbitmq does not ask for the current profile.
       return;
     }
     if (file == null) {
