@@ -28,6 +28,7 @@ public record ClientProperties(
           "basic.auth.user.info",
           "castellan.console.url",
           "castellan.console.user.info",
+          "amqp.url",
           "amqp.user",
           "amqp.password",
           "zookeeper.digest");

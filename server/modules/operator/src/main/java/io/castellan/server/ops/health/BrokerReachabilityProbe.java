@@ -3,6 +3,7 @@ package io.castellan.server.ops.health;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.health.BrokerHealth.LogDir;
@@ -32,7 +33,7 @@ final class BrokerReachabilityProbe {
    */
   static List<BrokerHealth> probeAll(KafkaClusterClient kafka, Metadata.Response metadata) {
     KafkaCall<?, List<LogDir>> call =
-        KafkaCall.of(new DescribeLogDirs.Request(List.of()), DescribeLogDirs.Response.class)
+        PartitionCalls.logDirs(List.of())
             .map(
                 response ->
                     response.results().stream().map(BrokerReachabilityProbe::logDir).toList());
@@ -54,8 +55,8 @@ final class BrokerReachabilityProbe {
   }
 
   /**
-   * Adds a short timeout to a broker request, so that an unresponsive broker delays the console
-   * only briefly. The Kafka client's own timeout is much longer.
+   * Adds a short timeout to a broker request, so that an unresponsive broker delays the caller only
+   * briefly. The Kafka client's own timeout is much longer.
    */
   static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> request) {
     CompletableFuture<T> limited = request.copy().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);

@@ -10,6 +10,7 @@ import static io.castellan.server.ops.health.ClusterProblemKind.NO_QUORUM;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
+import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterAuthorizedOperations;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
@@ -40,9 +41,14 @@ public final class ClusterHealthInspector implements AutoCloseable {
         KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedHealthCheck> skipped);
   }
 
+  static final String NEEDS_NEWER_BROKER = "Brokers report it since Kafka 3.3.";
+  static final String NEEDS_ZOOKEEPER =
+      "The cluster uses ZooKeeper. Start the console with --zookeeper to see it.";
   private static final String NEEDS_DESCRIBE = "This needs Describe permission on the cluster.";
 
-  private final ClusterConnectionConfig cluster;
+  private final LocalServerStatusProvider servers;
+  private final boolean restrictsAccess;
+  private final boolean requiresLogin;
   private final @Nullable ZooKeeperSession zooKeeper;
   private final LagSource lags;
   private final StateUsageProbe stateProbe;
@@ -59,16 +65,24 @@ public final class ClusterHealthInspector implements AutoCloseable {
    * Creates a cluster health inspector. It opens no connection until the first health check runs.
    */
   public ClusterHealthInspector(ClusterConnectionConfig cluster, LagSource lags) {
-    this.cluster = cluster;
+    servers = cluster.servers();
+    ConsoleKafkaConnectionConfig access = cluster.config().kafka();
+    restrictsAccess = access != null && access.restrictsAccess();
+    requiresLogin = cluster.config().requiresLogin();
     this.lags = lags;
-    stateProbe = new StateUsageProbe(cluster.servers());
+    stateProbe = new StateUsageProbe(servers);
     zooKeeper = cluster.config().zooKeeper() == null ? null : new ZooKeeperSession(cluster, null);
-    mayDescribeCluster = !restrictsAccess();
+    mayDescribeCluster = !restrictsAccess;
   }
 
-  private boolean restrictsAccess() {
-    ConsoleKafkaConnectionConfig access = cluster.config().kafka();
-    return access != null && access.restrictsAccess();
+  /** Creates an inspector that sees only Kafka, from another process and without history. */
+  ClusterHealthInspector() {
+    servers = LocalServerStatusProvider.NONE;
+    restrictsAccess = true;
+    requiresLogin = false;
+    lags = (kafka, metadata, skipped) -> null;
+    stateProbe = new StateUsageProbe(servers);
+    zooKeeper = null;
   }
 
   /**
@@ -86,12 +100,12 @@ public final class ClusterHealthInspector implements AutoCloseable {
     }
     try {
       Metadata.Response metadata = kafka.allMetadata();
-      if (restrictsAccess()) {
+      if (restrictsAccess) {
         mayDescribeCluster = ClusterAuthorizedOperations.fetch(kafka).describe();
       }
       return withKafka(kafka, metadata, mayDescribeCluster);
     } catch (OperationException e) {
-      if (e.status() == 401 && cluster.config().requiresLogin()) {
+      if (e.status() == 401 && requiresLogin) {
         throw e;
       }
       return withoutKafka(e.getMessage());
@@ -119,7 +133,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
     skipped.add(
         new SkippedHealthCheck(
             "Brokers, partitions and groups", "No broker responds.", List.copyOf(unknown)));
-    String localReason = cluster.servers().nodeHealth().reasonNotReady();
+    String localReason = servers.nodeHealth().reasonNotReady();
     return new ClusterHealthSnapshot(
         null,
         localReason == null ? failure : failure + " This node is not ready: " + localReason + ".",
@@ -172,7 +186,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
               "Topics and groups that you may not describe",
               "A broker that is down appears only if it holds a replica of one of your topics."));
     }
-    String tiering = mayDescribe ? cluster.servers().tieringProblem() : null;
+    String tiering = mayDescribe ? servers.tieringProblem() : null;
     KafkaState state =
         new KafkaState(
             metadata,
@@ -181,7 +195,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
             MinIsrLookup.fetch(kafka, metadata, skipped),
             hanging,
             lags.fetch(kafka, metadata, skipped),
-            tiering == null ? Map.of() : Map.of(cluster.servers().nodeName(), tiering));
+            tiering == null ? Map.of() : Map.of(servers.nodeName(), tiering));
     return new ClusterHealthSnapshot(state, null, ensemble, usages, mayDescribe, skipped);
   }
 
@@ -212,7 +226,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
     if (brokers.stream()
         .flatMap(broker -> broker.logDirs().stream())
         .anyMatch(directory -> directory.online() && directory.totalBytes() == null)) {
-      skipped.add(new SkippedHealthCheck("Disk space", "Brokers report it since Kafka 3.3."));
+      skipped.add(new SkippedHealthCheck("Disk space", NEEDS_NEWER_BROKER));
     }
   }
 
@@ -236,10 +250,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
       }
       return quorum;
     } catch (OperationException e) {
-      String reason =
-          e.status() == 501
-              ? "The cluster uses ZooKeeper. Start the console with --zookeeper to see it."
-              : e.getMessage();
+      String reason = e.status() == 501 ? NEEDS_ZOOKEEPER : e.getMessage();
       skipped.add(
           new SkippedHealthCheck(
               "The ensemble",

@@ -164,13 +164,14 @@ public final class ClusterProblemDetector {
     }
     return switch (largest) {
       case GROUPS ->
-          "Look for a client that keeps using new group ids. Deleting unused groups makes room, but loses their committed offsets.";
+          "Look for a client that keeps using new group ids. Deleting unused groups (castellan group delete) makes room, but loses their committed offsets.";
       case MEMBERS -> "Look for consumers that are never closed, or that join with large metadata.";
       case TRANSACTIONAL_IDS ->
           "Look for a client that keeps using new transactional ids. A lower transactional.id.expiration.ms makes room, but fails producers that are idle for longer.";
       case PRODUCER_IDS ->
           "Look for a client that keeps creating producers. A lower producer.id.expiration.ms makes room, but below their delivery.timeout.ms a retry can duplicate records.";
-      case TOPICS -> "Deleting unused topics makes room, but loses their records.";
+      case TOPICS ->
+          "Deleting unused topics (castellan topic delete) makes room, but loses their records.";
       case ACLS ->
           "Deleting unused ACLs, configs, users and tokens makes room, but changes who has access and which defaults apply.";
       case ZNODES ->
@@ -193,7 +194,7 @@ public final class ClusterProblemDetector {
         .impact(failure)
         .remedy(
             "Check that a broker is running and read its log. If it is running, check the address"
-                + " and the security protocol with which the console connects.")
+                + " and the security protocol of this client.")
         .affects(List.of());
   }
 
@@ -284,8 +285,7 @@ public final class ClusterProblemDetector {
           .remedy(
               "Bring back the replicas on "
                   + underMinIsr.brokerNames()
-                  + ". To accept writes with less durability meanwhile, lower the topic's"
-                  + " min.insync.replicas.")
+                  + ". To accept writes with less durability meanwhile, lower the topic's min.insync.replicas with castellan topic alter.")
           .affects(underMinIsr.resources());
     }
     if (underReplicated.total > 0) {
@@ -337,7 +337,7 @@ public final class ClusterProblemDetector {
                     + users
                     + " whose state it holds stop. If its disk fails, that state is lost.")
             .remedy(
-                "The replication factor in server.properties applies only when the topic is created. Raise it on the topic's page, or download the plan from the console's overview and execute it:")
+                "The replication factor in server.properties applies only when the topic is created. Raise it on the topic's page in the console, or download the plan from the console's overview and execute it:")
             .command(
                 "kafka-reassign-partitions.sh --bootstrap-server "
                     + kafka.bootstrapServer()
@@ -409,7 +409,7 @@ public final class ClusterProblemDetector {
                   + bytes(directory.usableBytes())
                   + " left. Produce requests fail once it is full.")
           .remedy(
-              "Enlarge the volume, or reassign replicas to other brokers. A lower retention.ms or retention.bytes also frees space, but deletes the oldest records, read or not.")
+              "Enlarge the volume, or move replicas to other brokers with castellan rebalance. A lower retention.ms or retention.bytes (castellan topic alter) also frees space, but deletes the oldest records, read or not.")
           .affects(resources(broker));
     }
   }
@@ -461,8 +461,8 @@ public final class ClusterProblemDetector {
     }
     String remedy =
         lag.idleMs() > 0
-            ? "The group has no members and has not committed since the previous sample. Start its consumers. Deleting the group ends this report, but loses its committed offsets."
-            : "Check that the group's consumers are running and are not stuck on one partition. If they"
+            ? "The group has no members and has not committed since the previous sample. Start its consumers. Deleting the group (castellan group delete) ends this report, but loses its committed offsets."
+            : "Check with castellan group describe that the group's consumers are running and are not stuck on one partition. If they"
                 + " are too slow, add consumers, up to the number of partitions.";
     var group = new AffectedResource(ResourceKind.GROUP, lag.group());
     List<AffectedResource> resources = List.of(group);

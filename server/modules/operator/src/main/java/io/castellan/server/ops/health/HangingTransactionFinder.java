@@ -1,7 +1,6 @@
 package io.castellan.server.ops.health;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeTransactions;
 import io.castellan.kafka.protocol.message.ListTransactions;
@@ -10,9 +9,11 @@ import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.TransactionCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.ConfigResource;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
@@ -23,8 +24,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * and its coordinator does not list that partition. Results are cached. Thread-safe.
  */
 final class HangingTransactionFinder {
+  static final String PARTLY = "Some transactions";
+
   private static final long CACHE_MS = 60_000;
 
   /**
@@ -51,9 +52,6 @@ final class HangingTransactionFinder {
 
   private static final int MAX_PARTITIONS = 500;
   private static final int MAX_CANDIDATES = 1_000;
-  private static final byte ANY = 1;
-  private static final byte PREFIXED = 4;
-  private static final byte TRANSACTIONAL_ID = 5;
 
   /**
    * The outcome of one search for hanging transactions.
@@ -91,7 +89,7 @@ final class HangingTransactionFinder {
           result.failed()
               ? new SkippedHealthCheck(
                   "Transactions", result.gap(), ClusterProblemKind.HANGING_TRANSACTIONS)
-              : new SkippedHealthCheck("Some transactions", result.gap()));
+              : new SkippedHealthCheck(PARTLY, result.gap()));
     }
     Set<String> visibleTopics =
         metadata.topics().stream().map(t -> String.valueOf(t.name())).collect(Collectors.toSet());
@@ -187,48 +185,21 @@ final class HangingTransactionFinder {
     return leaders;
   }
 
-  /**
-   * Returns whether ListTransactions hides nothing from this user, by trying an id of each ACL and
-   * one of none.
-   */
-  private static boolean seesAllIds(KafkaClusterClient kafka) {
-    var filter = new DescribeAcls.Request(TRANSACTIONAL_ID, null, ANY, null, null, ANY, ANY);
-    DescribeAcls.Response acls =
-        kafka.sendToAnyBroker(KafkaCall.of(filter, DescribeAcls.Response.class).since(1));
-    if (acls.errorCode() != ErrorCode.NONE.code()) {
-      return acls.errorCode() == ErrorCode.SECURITY_DISABLED.code();
-    }
-    String other = UUID.randomUUID().toString();
-    List<String> ids = new ArrayList<>(List.of(other));
-    acls.resources()
-        .forEach(
-            each -> ids.add(each.resourceName() + (each.patternType() == PREFIXED ? other : "")));
-    return kafka
-        .sendToAnyBroker(
-            KafkaCall.of(
-                new DescribeTransactions.Request(ids), DescribeTransactions.Response.class))
-        .transactionStates()
-        .stream()
-        .noneMatch(
-            state -> state.errorCode() == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
-  }
-
   private static void fail(String brokerFailure) {
     throw OperationException.unavailable(brokerFailure);
   }
 
   private static long maxTimeoutMs(KafkaClusterClient kafka, int brokerId) {
     try {
-      for (ConfigResource.ConfigEntry entry : ConfigResource.broker(brokerId).describe(kafka)) {
-        if (entry.name().equals("transaction.max.timeout.ms") && entry.value() != null) {
-          return Long.parseLong(entry.value().strip());
-        }
-      }
+      String key = "transaction.max.timeout.ms";
+      return kafka
+          .send(brokerId, ConfigCalls.describe(ConfigTarget.broker(brokerId), List.of(key)))
+          .value(key)
+          .map(value -> Long.parseLong(value.strip()))
+          .orElse(DEFAULT_MAX_TIMEOUT_MS);
     } catch (OperationException notPermitted) {
-      // The user may lack DescribeConfigs permission. Continue the search for hanging transactions
-      // with the default transaction.max.timeout.ms.
+      return DEFAULT_MAX_TIMEOUT_MS;
     }
-    return DEFAULT_MAX_TIMEOUT_MS;
   }
 
   /** Returns the open transactions whose last write was before the given time. */
@@ -238,7 +209,7 @@ final class HangingTransactionFinder {
       long idleSinceMs,
       Consumer<String> onGap) {
     Map<Integer, KafkaCall<?, DescribeProducers.Response>> calls = new HashMap<>();
-    partitionsByLeader.forEach((leader, ids) -> calls.put(leader, describeProducers(ids)));
+    partitionsByLeader.forEach((leader, ids) -> calls.put(leader, TransactionCalls.producers(ids)));
     List<HangingTransaction> idle = new ArrayList<>();
     for (DescribeProducers.Response response :
         kafka.sendToEach(calls, HangingTransactionFinder::fail).values()) {
@@ -265,16 +236,6 @@ final class HangingTransactionFinder {
     return idle;
   }
 
-  private static KafkaCall<?, DescribeProducers.Response> describeProducers(List<PartitionId> ids) {
-    Map<String, List<Integer>> byTopic = new TreeMap<>();
-    ids.forEach(
-        id -> byTopic.computeIfAbsent(id.topic(), topic -> new ArrayList<>()).add(id.partition()));
-    List<DescribeProducers.Request.TopicRequest> topics = new ArrayList<>();
-    byTopic.forEach(
-        (topic, indexes) -> topics.add(new DescribeProducers.Request.TopicRequest(topic, indexes)));
-    return KafkaCall.of(new DescribeProducers.Request(topics), DescribeProducers.Response.class);
-  }
-
   /**
    * Returns those of the suspected hanging transactions that no transaction coordinator knows
    * about.
@@ -289,13 +250,12 @@ final class HangingTransactionFinder {
       Consumer<String> onGap) {
     List<Long> producerIds =
         candidates.stream().map(HangingTransaction::producerId).distinct().toList();
-    ListTransactions.Request list = new ListTransactions.Request(List.of(), producerIds, -1, null);
+
     record Enlisted(long producerId, PartitionId partition) {}
     Set<Enlisted> enlisted = new HashSet<>();
     Set<Long> unlisted = new HashSet<>(producerIds);
     for (int broker : brokers) {
-      ListTransactions.Response listed =
-          kafka.send(broker, KafkaCall.of(list, ListTransactions.Response.class));
+      ListTransactions.Response listed = kafka.send(broker, TransactionCalls.list(producerIds));
       KafkaErrorTranslator.check(
           listed.errorCode(), null, "list the transactions of broker " + broker);
       listed.transactionStates().forEach(state -> unlisted.remove(state.producerId()));
@@ -310,7 +270,8 @@ final class HangingTransactionFinder {
         }
       }
     }
-    Set<Long> hidden = unlisted.isEmpty() || seesAllIds(kafka) ? Set.of() : unlisted;
+    Set<Long> hidden =
+        unlisted.isEmpty() || Visibility.seesAllTransactions(kafka) ? Set.of() : unlisted;
     if (!hidden.isEmpty()) {
       onGap.accept("This needs Describe on the cluster and on all transactional ids.");
     }
@@ -326,13 +287,6 @@ final class HangingTransactionFinder {
         listed.transactionStates().stream()
             .map(ListTransactions.Response.TransactionState::transactionalId)
             .toList();
-    return ids.isEmpty()
-        ? List.of()
-        : kafka
-            .send(
-                coordinator,
-                KafkaCall.of(
-                    new DescribeTransactions.Request(ids), DescribeTransactions.Response.class))
-            .transactionStates();
+    return ids.isEmpty() ? List.of() : kafka.send(coordinator, TransactionCalls.describe(ids));
   }
 }

@@ -3,8 +3,7 @@ package io.castellan.server.ops.health;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
-import io.castellan.server.health.QuorumView;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
@@ -43,9 +42,7 @@ final class MetadataQuorumProbe {
       return null;
     }
     CompletableFuture<DescribeQuorum.Response> request =
-        kafka.sendAsync(
-            reachable.get(reachable.size() - 1),
-            KafkaCall.of(QuorumView.REQUEST, DescribeQuorum.Response.class));
+        kafka.sendAsync(reachable.get(reachable.size() - 1), MetadataCalls.quorum());
     DescribeQuorum.Response response;
     try {
       response = KafkaClusterClient.await(BrokerReachabilityProbe.withTimeout(request));
@@ -68,15 +65,10 @@ final class MetadataQuorumProbe {
 
   /** Returns the brokers that are registered but fenced, or null before Kafka 4.0 (KIP-1073). */
   static @Nullable List<DescribeCluster.Response.Broker> fencedBrokers(KafkaClusterClient kafka) {
-    byte brokers = 1;
+
     DescribeCluster.Response response;
     try {
-      response =
-          kafka.sendToAnyBroker(
-              KafkaCall.of(
-                      new DescribeCluster.Request(false, brokers, true),
-                      DescribeCluster.Response.class)
-                  .since(2));
+      response = kafka.sendToAnyBroker(MetadataCalls.registeredBrokers());
     } catch (OperationException e) {
       if (e.status() == 501) {
         return null;

@@ -1,9 +1,8 @@
 package io.castellan.server.ops.health;
 
-import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionHealth;
@@ -19,7 +18,7 @@ import java.util.Map;
  */
 final class MinIsrLookup {
   private static final String KEY = "min.insync.replicas";
-  private static final byte TOPIC_RESOURCE = 2;
+
   private static final int MAX_TOPICS = 1_000;
 
   private MinIsrLookup() {}
@@ -30,46 +29,45 @@ final class MinIsrLookup {
    */
   static Map<String, Integer> fetch(
       KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedHealthCheck> skipped) {
-    List<DescribeConfigs.Request.Resource> resources =
+    List<String> topics =
         metadata.topics().stream()
             .filter(topic -> smallestIncompleteIsr(topic) < Integer.MAX_VALUE)
             .sorted(Comparator.comparingInt(MinIsrLookup::smallestIncompleteIsr))
-            .map(
-                topic ->
-                    new DescribeConfigs.Request.Resource(
-                        TOPIC_RESOURCE, String.valueOf(topic.name()), List.of(KEY)))
+            .map(topic -> String.valueOf(topic.name()))
             .toList();
+    return fetch(kafka, topics, MAX_TOPICS, skipped);
+  }
+
+  /** Does the same for the first {@code limit} of some topics. */
+  static Map<String, Integer> fetch(
+      KafkaClusterClient kafka, List<String> topics, int limit, List<SkippedHealthCheck> skipped) {
     Map<String, Integer> values = new HashMap<>();
-    if (resources.isEmpty()) {
+    if (topics.isEmpty()) {
       return values;
     }
     String reason =
         "Only the "
-            + NumberAndTimeFormatter.count(MAX_TOPICS, "topic")
+            + NumberAndTimeFormatter.count(limit, "topic")
             + " with the smallest ISR are checked.";
-    DescribeConfigs.Request request =
-        new DescribeConfigs.Request(resources.stream().limit(MAX_TOPICS).toList(), false, false);
     try {
-      for (DescribeConfigs.Response.Result result :
-          kafka.sendToAnyBroker(KafkaCall.of(request, DescribeConfigs.Response.class)).results()) {
-        if (result.errorCode() != 0) {
-          reason = ClusterException.describe(result.errorCode(), null, "describe their config");
+      for (DescribedConfig config :
+          kafka.sendToAnyBroker(
+              ConfigCalls.describeTopics(topics.stream().limit(limit).toList(), List.of(KEY)))) {
+        if (config.error().failed()) {
+          reason = config.error().describe("describe their config");
         }
-        for (DescribeConfigs.Response.ResourceResult config : result.configs()) {
-          if (config.name().equals(KEY) && config.value() != null) {
-            values.put(result.resourceName(), Integer.parseInt(config.value().strip()));
-          }
-        }
+        config
+            .value(KEY)
+            .ifPresent(
+                value -> values.put(config.target().name(), Integer.parseInt(value.strip())));
       }
     } catch (OperationException e) {
       reason = e.getMessage();
     }
-    if (values.size() < resources.size()) {
+    if (values.size() < topics.size()) {
       skipped.add(
           new SkippedHealthCheck(
-              KEY
-                  + " of "
-                  + NumberAndTimeFormatter.count(resources.size() - values.size(), "topic"),
+              KEY + " of " + NumberAndTimeFormatter.count(topics.size() - values.size(), "topic"),
               reason,
               ClusterProblemKind.UNDER_MIN_ISR));
     }

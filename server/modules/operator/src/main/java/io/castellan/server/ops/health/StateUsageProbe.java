@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the state budgets of this process and of the ensemble's members. Thread-safe. */
 final class StateUsageProbe {
+  static final String NEEDS_MNTR =
+      "A Castellan server reports it if mntr is in its 4lw.commands.whitelist.";
+
   /** {@code mntr} computes every metric, which is too much for each refresh of a page. */
   private static final long REUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -86,8 +89,7 @@ final class StateUsageProbe {
       // This lasts, so it names no kind: the alerts of other nodes could never resolve.
       skipped.add(
           new SkippedHealthCheck(
-              "The heap of " + NumberAndTimeFormatter.list(refusing),
-              "A Castellan server reports it if mntr is in its 4lw.commands.whitelist."));
+              "The heap of " + NumberAndTimeFormatter.list(refusing), NEEDS_MNTR));
     }
     return new Remote(System.nanoTime(), usages, skipped);
   }

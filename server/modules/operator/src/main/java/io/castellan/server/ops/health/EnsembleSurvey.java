@@ -1,0 +1,195 @@
+package io.castellan.server.ops.health;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.WebConsoleZkConnectionConfig;
+import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.health.StopRule;
+import io.castellan.server.health.StopVerdict;
+import io.castellan.server.ops.LocalServerStatusProvider;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.ClusterConnectionConfig;
+import io.castellan.server.ops.client.EnsembleMember;
+import io.castellan.server.ops.client.EnsembleStatus;
+import io.castellan.server.ops.client.ZooKeeperClient;
+import io.castellan.server.ops.client.ZooKeeperCredentials;
+import io.castellan.server.ops.client.ZooKeeperSession;
+import io.castellan.server.text.NumberAndTimeFormatter;
+import io.castellan.zk.protocol.message.GetData;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The ZooKeeper ensemble that the user has named, or else the one in the brokers' config.
+ *
+ * @param membership null for a standalone server, and if it cannot be read
+ */
+record EnsembleSurvey(
+    EnsembleStatus status,
+    @Nullable Membership membership,
+    List<StateUsage> state,
+    List<SkippedHealthCheck> skipped) {
+  private static final String REMEDY =
+      " Name its servers and any chroot with --zookeeper, or leave it out with --skip zookeeper.";
+
+  /** Throws an {@link OperationException} unless it sees the ensemble of these brokers. */
+  static EnsembleSurvey fetch(HealthTarget target, @Nullable BrokerSurvey brokers) {
+    ZooKeeperConnect named = target.zooKeeper();
+    var access =
+        named != null
+            ? new WebConsoleZkConnectionConfig(named.servers(), named.chroot(), named.tls())
+            : ofBrokers(requireNonNull(brokers));
+    // The login goes to no address that a broker has supplied.
+    String digest = named == null ? null : target.client().get("zookeeper.digest");
+    // A session takes its address from a console's config, whose listener is not opened.
+    var config =
+        ConsoleConfig.standalone(Map.of(ConsoleConfig.LISTENER, "127.0.0.1:0"), List.of(), access);
+    String where = "ZooKeeper at " + NumberAndTimeFormatter.list(access.servers());
+    try (var session =
+        new ZooKeeperSession(
+            new ClusterConnectionConfig(config, LocalServerStatusProvider.NONE, target.transport()),
+            digest == null ? null : credentials(digest))) {
+      EnsembleStatus status = EnsembleStatus.fetch(session);
+      if (status.members().stream()
+          .allMatch(member -> member.role() == EnsembleMember.Role.UNKNOWN)) {
+        throw OperationException.unavailable(
+            where
+                + " is unreachable ("
+                + status.members().get(0).problem()
+                + ")."
+                + (brokers == null ? "" : REMEDY));
+      }
+      String members = null;
+      if (status.hasQuorum()) {
+        var client = new ZooKeeperClient(session, "127.0.0.1");
+        if (brokers != null) {
+          String id = read(client, client.kafkaPath("/cluster/id"));
+          if (id == null
+              ? named == null
+              : !id.contains('"' + brokers.metadata().clusterId() + '"')) {
+            throw OperationException.unavailable(
+                where
+                    + " does not show this cluster's id in "
+                    + client.kafkaPath("/cluster/id")
+                    + "."
+                    + REMEDY);
+          }
+        }
+        members = read(client, "/zookeeper/config");
+      }
+      List<SkippedHealthCheck> skipped = new ArrayList<>();
+      status
+          .warnings()
+          .forEach(
+              warning ->
+                  skipped.add(
+                      new SkippedHealthCheck(
+                          "Some ZooKeeper servers",
+                          warning,
+                          ClusterProblemKind.ENSEMBLE_MEMBER_DOWN)));
+      List<StateUsage> state =
+          new StateUsageProbe(LocalServerStatusProvider.NONE)
+              .remote(session, status.members(), skipped);
+      return new EnsembleSurvey(
+          status,
+          members == null || members.isBlank() || !status.warnings().isEmpty()
+              ? null
+              : Membership.parseFromPeer(members),
+          state,
+          skipped);
+    }
+  }
+
+  private static ZooKeeperCredentials credentials(String digest) {
+    String[] login = digest.split(":", 2);
+    if (login.length < 2) {
+      throw new ConfigException("zookeeper.digest must be USER:PASSWORD");
+    }
+    return new ZooKeeperCredentials(ZooKeeperCredentials.Scheme.DIGEST, login[0], login[1]);
+  }
+
+  private static WebConsoleZkConnectionConfig ofBrokers(BrokerSurvey brokers) {
+    boolean isLocal =
+        brokers.metadata().brokers().stream().anyMatch(broker -> isLocal(broker.host()));
+    return brokers
+        .setting(HealthTarget.ZOOKEEPER)
+        .map(WebConsoleZkConnectionConfig::parse)
+        .filter(
+            access ->
+                isLocal
+                    || access.servers().stream()
+                        .noneMatch(server -> server.host().matches("localhost|127\\..*|::1")))
+        .orElseThrow(
+            () ->
+                OperationException.unavailable(
+                    "The cluster uses ZooKeeper, whose address is not known." + REMEDY));
+  }
+
+  private static boolean isLocal(String host) {
+    try {
+      InetAddress address = InetAddress.getByName(host);
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (IOException unknown) {
+      return false;
+    }
+  }
+
+  /** Returns a znode's text, which is empty if it is missing, or null if it cannot be read. */
+  private static @Nullable String read(ZooKeeperClient client, String path) {
+    try {
+      GetData.Response znode = client.getData(path);
+      byte[] data = znode == null ? null : znode.data();
+      return data == null ? "" : new String(data, UTF_8);
+    } catch (OperationException e) {
+      return null;
+    }
+  }
+
+  /**
+   * Applies the {@link StopRule}. Servers that share a host cannot always be told apart, so this
+   * counts them.
+   *
+   * @param id null if it may be any server
+   */
+  StopVerdict canStop(@Nullable Long id) {
+    List<EnsembleMember> members = status.members();
+    if (members.size() == 1 && members.get(0).role() == EnsembleMember.Role.STANDALONE) {
+      return StopRule.majority(0, List.of(0), List.of(0));
+    } else if (membership == null
+        || members.size() != membership.servers().size()
+        || count(EnsembleMember.Role.LEADER) != 1) {
+      return StopVerdict.unknown(
+          "not every ZooKeeper server is known. Name each once with --zookeeper, with a login that may read /zookeeper/config");
+    } else if (!membership.groups().isEmpty()) {
+      return StopVerdict.unknown(
+          "the ensemble has a hierarchical quorum. Ask the node's own /health/can-stop");
+    } else if (id != null && !membership.voters().contains(id)) {
+      return membership.find(id) == null
+          ? StopVerdict.unknown("the ensemble has no server " + id)
+          : StopVerdict.SAFE;
+    }
+    List<Integer> voters = IntStream.range(0, membership.voters().size()).boxed().toList();
+    boolean isDown =
+        id != null
+            && members.stream()
+                .anyMatch(member -> id.equals(member.id()) && !member.role().isServing());
+    return StopRule.majority(
+        isDown ? voters.size() - 1 : 0,
+        voters,
+        voters.stream().limit(1 + count(EnsembleMember.Role.FOLLOWER)).toList());
+  }
+
+  private long count(EnsembleMember.Role role) {
+    return status.members().stream().filter(member -> member.role() == role).count();
+  }
+}

@@ -1,0 +1,231 @@
+package io.castellan.server.ops.health;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HttpUrl;
+import io.castellan.server.health.StopRule;
+import io.castellan.server.health.StopVerdict;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.MetadataCalls;
+import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.text.NumberAndTimeFormatter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Applies the {@link StopRule} to a cluster from outside. Whatever it cannot see is a refusal. */
+public final class StopCheck {
+  /** What would stop. */
+  public enum Scope {
+    /** A broker or controller, and whichever ZooKeeper server shares its process or machine. */
+    NODE,
+    BROKER,
+    ZOOKEEPER
+  }
+
+  private final HealthTarget target;
+  private final Scope scope;
+  private final int id;
+
+  public StopCheck(HealthTarget target, Scope scope, int id) {
+    this.target = target;
+    this.scope = scope;
+    this.id = id;
+  }
+
+  public StopVerdict run() throws InterruptedException {
+    ClusterClient cluster = target.kafka();
+    try {
+      if (cluster == null) {
+        if (scope != Scope.ZOOKEEPER || target.zooKeeper() == null) {
+          throw new ConfigException(
+              "Without brokers, --can-stop takes only zookeeper:ID, with --zookeeper");
+        }
+        return checkEnsemble(null);
+      }
+      try (var kafka = new KafkaClusterClient(cluster.copy())) {
+        Metadata.Response metadata = kafka.allMetadata();
+        return check(
+            new BrokerSurvey(kafka, metadata, BrokerReachabilityProbe.probeAll(kafka, metadata)));
+      }
+    } catch (OperationException e) {
+      return StopVerdict.unknown(e.getMessage());
+    }
+  }
+
+  private StopVerdict check(BrokerSurvey survey) throws InterruptedException {
+    boolean usesZooKeeper = survey.usesZooKeeper();
+    if (scope == Scope.ZOOKEEPER) {
+      return usesZooKeeper
+          ? checkEnsemble(survey)
+          : StopVerdict.unknown("the cluster does not use ZooKeeper");
+    } else if (survey.responding().isEmpty()) {
+      return StopVerdict.unknown("no broker responds at its advertised address");
+    } else if (!Visibility.seesAllTopics(survey.kafka())) {
+      return StopVerdict.unknown(
+          "ACLs may hide topics. This needs Describe permission on the cluster and on all topics");
+    }
+    Set<Integer> nodes = new TreeSet<>();
+    survey.brokers().forEach(broker -> nodes.add(broker.id()));
+    boolean isBroker = nodes.contains(id);
+    StopVerdict verdict;
+    if (usesZooKeeper) {
+      int controller = survey.metadata().controllerId();
+      verdict =
+          controller == id || survey.responding().contains(controller)
+              ? checkEnsemble(survey)
+              : StopVerdict.unknown("no controller responds, so no other replica could take over");
+    } else {
+      BrokerSurvey.Voters voters = survey.voters();
+      nodes.addAll(voters.all());
+      Stream.ofNullable(MetadataQuorumProbe.fencedBrokers(survey.kafka()))
+          .flatMap(List::stream)
+          .forEach(broker -> nodes.add(broker.brokerId()));
+      verdict = StopRule.majority(id, voters.all(), voters.caughtUp());
+      if (2 * voters.caughtUp().size() <= voters.all().size()) {
+        verdict = verdict.and(StopVerdict.unknown("the metadata quorum has no majority in sync"));
+      }
+    }
+    if (!nodes.contains(id)) {
+      return StopVerdict.unknown(
+          "the cluster has no node "
+              + id
+              + ". Its nodes are "
+              + NumberAndTimeFormatter.list(nodes));
+    }
+    survey.requireAgreement();
+    // The ISRs are read last, because a peer may shut down meanwhile.
+    return verdict
+        .and(isBroker ? checkQueues(survey) : StopVerdict.SAFE)
+        .and(checkPartitions(survey));
+  }
+
+  private StopVerdict checkEnsemble(@Nullable BrokerSurvey brokers) {
+    if (target.skipped().contains(HealthTarget.Part.ZOOKEEPER)) {
+      return scope == Scope.BROKER
+          ? StopVerdict.SAFE
+          : StopVerdict.unknown(
+              "ZooKeeper is skipped. If the node runs no ZooKeeper server, ask for broker:" + id);
+    }
+    EnsembleSurvey ensemble = EnsembleSurvey.fetch(target, brokers);
+    if (!ensemble.status().hasQuorum()) {
+      return StopVerdict.unknown("ZooKeeper has no quorum");
+    } else if (scope != Scope.NODE) {
+      return scope == Scope.BROKER ? StopVerdict.SAFE : ensemble.canStop((long) id);
+    }
+    // A broker's id says nothing about that of the ZooKeeper server beside it.
+    StopVerdict worst = ensemble.canStop(null);
+    return worst.isSafe()
+        ? worst
+        : new StopVerdict(
+            worst.answer(),
+            worst.reason()
+                + ". If no ZooKeeper server stops with this broker, ask for broker:"
+                + id,
+            worst.losesQuorum());
+  }
+
+  /** Every broker's metadata must allow it, because any one of them may be outdated. */
+  private StopVerdict checkPartitions(BrokerSurvey survey) {
+    List<String> topics =
+        survey.metadata().topics().stream()
+            .filter(this::isHosted)
+            .map(topic -> String.valueOf(topic.name()))
+            .toList();
+    List<SkippedHealthCheck> skipped = new ArrayList<>();
+    Map<String, Integer> minIsr =
+        MinIsrLookup.fetch(survey.kafka(), topics, topics.size(), skipped);
+    if (!skipped.isEmpty()) {
+      return StopVerdict.unknown(
+          skipped.get(0).what() + " is not known. " + skipped.get(0).reason());
+    }
+    List<Integer> responding = survey.responding();
+    StopVerdict verdict = StopVerdict.SAFE;
+    for (int broker : responding) {
+      for (Metadata.Response.Topic topic :
+          survey.kafka().send(broker, MetadataCalls.topics(null, false)).topics()) {
+        if (topic.partitions().isEmpty() || isHosted(topic)) {
+          Integer needed = minIsr.get(topic.name());
+          verdict =
+              verdict.and(
+                  needed == null
+                      ? StopVerdict.unknown("topic " + topic.name() + " is changing")
+                      : checkTopic(topic, needed, responding));
+        }
+      }
+    }
+    return verdict;
+  }
+
+  private StopVerdict checkTopic(
+      Metadata.Response.Topic topic, int minIsr, List<Integer> responding) {
+    StopVerdict verdict = StopVerdict.SAFE;
+    for (Metadata.Response.Partition partition : topic.partitions()) {
+      List<Integer> inSync =
+          partition.isrNodes().stream()
+              .filter(
+                  replica ->
+                      partition.leaderId() >= 0
+                          && responding.contains(replica)
+                          && !partition.offlineReplicas().contains(replica))
+              .toList();
+      verdict =
+          verdict.and(
+              StopRule.partition(
+                  id,
+                  topic.name() + "-" + partition.partitionIndex(),
+                  partition.replicaNodes(),
+                  inSync,
+                  minIsr));
+    }
+    return verdict;
+  }
+
+  private boolean isHosted(Metadata.Response.Topic topic) {
+    return topic.partitions().stream().anyMatch(partition -> partition.replicaNodes().contains(id));
+  }
+
+  /**
+   * No Kafka client sees the ISRs of AMQP's topics, so the node itself applies the rule to them.
+   */
+  private StopVerdict checkQueues(BrokerSurvey survey) {
+    if (target.skipped().contains(HealthTarget.Part.AMQP) || !survey.holdsQueues()) {
+      return StopVerdict.SAFE;
+    }
+    HttpUrl url = target.amqpUrl();
+    if (url == null || !belongsToNode(url, survey)) {
+      return StopVerdict.unknown(
+          "only node "
+              + id
+              + " knows whether AMQP's queues need it. Name its own management API with --amqp, or ask it with rabbitmq-queues check_if_node_is_quorum_critical and add --skip amqp");
+    }
+    return target
+            .amqp(url)
+            .get("/health/checks/node-is-quorum-critical")
+            .text("reason")
+            .equals("single node cluster")
+        ? StopRule.majority(id, List.of(id), List.of(id))
+        : StopVerdict.SAFE;
+  }
+
+  private boolean belongsToNode(HttpUrl url, BrokerSurvey survey) {
+    if (!survey.responding().contains(id)) {
+      return false;
+    }
+    List<Integer> onHost =
+        survey.metadata().brokers().stream()
+            .filter(broker -> broker.host().equalsIgnoreCase(url.address().host()))
+            .map(Metadata.Response.Broker::nodeId)
+            .toList();
+    return onHost.equals(List.of(id))
+        || survey
+            .setting(id, "castellan.amqp.node.name")
+            .filter(name -> name.equals(target.amqp(url).get("/overview").text("node")))
+            .isPresent();
+  }
+}
