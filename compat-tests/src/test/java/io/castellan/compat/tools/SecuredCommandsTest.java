@@ -1,9 +1,25 @@
 package io.castellan.compat.tools;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.castellan.compat.harness.KraftServer;
+import io.castellan.testing.Await;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -33,4 +49,71 @@ class SecuredCommandsTest implements AdminCommandScenarios {
   // Records and schemas
 
   // Health
+
+  @Test
+  void healthIsKnownOnlyToAUserWhoSeesEveryTopic() throws Exception {
+    cluster.admin().createTopics(List.of(new NewTopic("health-hidden", 1, (short) 1))).all().get();
+    assertTrue(
+        cluster.succeed("health", "--wait=60", "--ignore=log_dir_filling").startsWith("HEALTHY"));
+    assertEquals(
+        3, cluster.run(SecuredCluster.ADMIN, "", "health", "--can-stop=1", "--wait=60").exitCode());
+    assertGuestHealth(1, "Describe permission on the cluster");
+
+    var allow =
+        new AccessControlEntry("User:guest", "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW);
+    var deny =
+        new AccessControlEntry("User:guest", "*", AclOperation.DESCRIBE, AclPermissionType.DENY);
+    List<AclBinding> acls =
+        List.of(
+            new AclBinding(
+                new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL),
+                allow),
+            new AclBinding(
+                new ResourcePattern(ResourceType.TOPIC, "*", PatternType.LITERAL), allow),
+            new AclBinding(
+                new ResourcePattern(ResourceType.TOPIC, "health-", PatternType.PREFIXED), deny));
+    try {
+      cluster.admin().createAcls(acls.subList(0, 2)).all().get();
+      assertGuestHealth(0, "HEALTHY");
+      assertTrue(
+          cluster
+              .run(SecuredCluster.GUEST, "", "health", "--can-stop=1")
+              .out()
+              .startsWith("cannot stop now: min.insync.replicas of"));
+      cluster.admin().createAcls(acls.subList(2, 3)).all().get();
+      assertGuestHealth(1, "Describe permission on all topics");
+      assertTrue(
+          cluster
+              .run(SecuredCluster.GUEST, "", "health", "--can-stop=1")
+              .out()
+              .startsWith("cannot stop now: ACLs may hide topics"));
+    } finally {
+      cluster.admin().deleteAcls(acls.stream().map(AclBinding::toFilter).toList()).all().get();
+      assertGuestHealth(1, "Describe permission on the cluster");
+    }
+  }
+
+  private static void assertGuestHealth(int exitCode, String text) {
+    Await.eventually(
+        () -> {
+          var result = cluster.run(SecuredCluster.GUEST, "", "health", "--ignore=log_dir_filling");
+          assertEquals(exitCode, result.exitCode(), result::toString);
+          assertTrue(result.out().contains(text), result::toString);
+        });
+  }
+
+  @Test
+  void bundleHasTheBrokersConfigWithoutItsPasswords(@TempDir Path directory) throws Exception {
+    Path file = directory.resolve("bundle.zip");
+    cluster.succeed("health", "--wait=60", "--ignore=log_dir_filling");
+    cluster.succeed("bundle", "--no-nodes", "--output=" + file);
+    try (var zip = FileSystems.newFileSystem(file)) {
+      assertTrue(
+          Files.readAllLines(zip.getPath("cluster/broker-1/config.properties"))
+              .containsAll(List.of("node.id=1", "ssl.keystore.password=[hidden]")));
+      assertTrue(
+          Files.readString(zip.getPath("cluster/metadata.json"))
+              .contains(cluster.admin().describeCluster().clusterId().get()));
+    }
+  }
 }

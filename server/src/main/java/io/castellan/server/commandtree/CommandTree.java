@@ -2,11 +2,13 @@ package io.castellan.server.commandtree;
 
 import io.castellan.server.amqp.importer.ImportOptions;
 import io.castellan.server.balance.BalanceOptions;
+import io.castellan.server.bundle.BundleCommand;
 import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.UsageErrors;
 import io.castellan.server.command.AclCommand;
 import io.castellan.server.command.GroupCommand;
+import io.castellan.server.command.HealthCommand;
 import io.castellan.server.command.LagCommand;
 import io.castellan.server.command.ProfileCommand;
 import io.castellan.server.command.TopicCommand;
@@ -67,6 +69,8 @@ public final class CommandTree {
     commands.put("schema", SchemaCommand::new);
 
     // Health
+    commands.put("health", HealthCommand::new);
+    commands.put("bundle", BundleCommand::new);
 
     // Set-up
     commands.put("init", InitCommand::new);
