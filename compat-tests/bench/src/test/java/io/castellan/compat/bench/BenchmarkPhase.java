@@ -128,6 +128,8 @@ enum BenchmarkPhase {
   MIRROR(MirrorBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures a mirror of 10,000 partitions. */
   MIRROR_PARTITIONS(MirrorBenchmark::measureMany, Selection.ONLY_BY_NAME),
+  /** Compares topic list, produce and consume with Apache's tools. */
+  CLI(CommandBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Runs all of the scale benchmarks, which are the SCALE_ constants below. */
   SCALE(ScaleBenchmark::measureAll, Selection.ONLY_BY_NAME),
   /** Measures 10,000 and 100,000 partitions on a broker, in topics of two partitions. */
