@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.commandtree.CommandRun;
 import io.castellan.server.commandtree.CommandTree;
@@ -16,6 +17,8 @@ import java.io.OutputStream;
 import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -447,6 +450,55 @@ class RecordCommandsTest {
       })
   void invalidArgumentsAreRefused(String line) throws Exception {
     assertFalse(exits(2, "", "", line).err().contains("secret"));
+  }
+
+  @Test
+  void registryIsNotGuessedForAnotherHost() throws Exception {
+    // This test's broker, under a name that only a resolver knows to be this machine's.
+    CommandRun run =
+        CommandRun.of(
+            "schema",
+            "list",
+            "--bootstrap-server",
+            cluster.bootstrapServers().replace("127.0.0.1", "127.1"));
+    assertEquals(1, run.exitCode());
+    assertTrue(run.err().contains("No schema registry is known"), run::err);
+  }
+
+  @Test
+  void loginOfAnUnnamedProfileGoesOnlyToItsOwnRegistry(@TempDir Path home) throws Exception {
+    HttpServer mock =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    mock.createContext(
+        "/",
+        exchange -> {
+          try (exchange) {
+            exchange.sendResponseHeaders(
+                "Basic YTpi".equals(exchange.getRequestHeaders().getFirst("Authorization"))
+                    ? 200
+                    : 401,
+                2);
+            exchange.getResponseBody().write("[]".getBytes(UTF_8));
+          }
+        });
+    mock.start();
+    try {
+      String url = "http://127.0.0.1:" + mock.getAddress().getPort();
+      Files.write(
+          Files.createDirectories(home.resolve("castellan/profiles")).resolve("p.properties"),
+          List.of(
+              "bootstrap.servers=" + cluster.bootstrapServers(),
+              "schema.registry.url=" + url,
+              "basic.auth.user.info=a:b"));
+      var environment = Map.of("XDG_CONFIG_HOME", home.toString(), "CASTELLAN_PROFILE", "p");
+      assertEquals("[]\n", CommandRun.of(environment, "", false, "schema", "list", "--json").out());
+      CommandRun other =
+          CommandRun.of(
+              environment, "", false, "schema", "list", "--schema-registry", url + "/other");
+      assertTrue(other.err().contains("needs a login"), other::err);
+    } finally {
+      mock.stop(0);
+    }
   }
 
   @Test

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class RegistryClientsTest {
   /** A Python with conda-forge's python-confluent-kafka, as {@code .ci/install} installs it. */
-  private static final String PYTHON =
+  static final String PYTHON =
       System.getenv("HOME") + "/.cache/castellan-serializers-2.14.0/bin/python";
 
   private final int zooKeeperPort = FreePorts.free();

@@ -61,6 +61,7 @@ final class SecuredCluster implements AutoCloseable {
         "share.coordinator.state.topic.replication.factor=1",
         "share.coordinator.state.topic.min.isr=1");
     cluster.allowError("AuthorizationException");
+    cluster.allowError("OutOfOrderSequenceException"); // The batches behind a refused one
     String user = "SCRAM-SHA-256=[name=%s,password=" + PASSWORD + "]";
     cluster.format(
         KraftServer.CASTELLAN,

@@ -8,8 +8,14 @@ import io.castellan.testing.Await;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -17,6 +23,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -47,6 +54,61 @@ class SecuredCommandsTest implements AdminCommandScenarios {
   }
 
   // Records and schemas
+
+  @Test
+  void recordsAreProducedAndConsumed() throws Exception {
+    cluster.succeed("topic", "create", "lines");
+    String lines =
+        IntStream.range(0, 20_000).mapToObj(i -> i + ":v\n").collect(Collectors.joining());
+    // Above max.message.bytes, with further batches in flight behind it.
+    var refused =
+        cluster.run(
+            SecuredCluster.ADMIN,
+            lines + "k:" + "x".repeat(1_100_000) + "\n" + lines,
+            "produce",
+            "lines",
+            "-p",
+            "0",
+            "-K",
+            ":");
+    assertEquals(1, refused.exitCode());
+    assertTrue(refused.err().matches("(?s).*Line 20001: .* Sent 20000 records.*"), refused::err);
+
+    var partition = new TopicPartition("lines", 0);
+    try (var consumer =
+        new KafkaConsumer<>(
+            cluster.clientConfig(), new StringDeserializer(), new StringDeserializer())) {
+      consumer.assign(List.of(partition));
+      consumer.seek(partition, 0);
+      StringBuilder read = new StringBuilder();
+      while (read.length() < lines.length()) {
+        consumer
+            .poll(Duration.ofSeconds(1))
+            .forEach(each -> read.append(each.key() + ":" + each.value() + "\n"));
+      }
+      assertEquals(lines, read.toString());
+    }
+    assertEquals(
+        lines,
+        cluster.succeed(
+            "consume", "lines", "-e", "-K", ":", "--from", "1h", "--group", "line-readers"));
+    assertEquals(
+        new OffsetAndMetadata(20_000),
+        cluster
+            .admin()
+            .listConsumerGroupOffsets("line-readers")
+            .partitionsToOffsetAndMetadata()
+            .get()
+            .get(partition));
+
+    for (String command : List.of("produce", "consume")) {
+      var denied = cluster.run(SecuredCluster.GUEST, "a\n", command, "lines");
+      assertEquals(1, denied.exitCode());
+      assertTrue(denied.err().contains("ACLs"), denied::err);
+    }
+    var unknown = cluster.run(SecuredCluster.ADMIN, "", "schema", "list");
+    assertTrue(unknown.err().contains("No schema registry is known"), unknown::err);
+  }
 
   // Health
 
