@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
     sortOptions = false)
 public final class ProduceCommand implements CommandAction {
   /** When the input pauses for this long, what has been read is sent. */
-  private static final long PAUSE_MS = 5;
+  private static final long PAUSE_MS = 20;
 
   @Parameters(paramLabel = "TOPIC", description = "An existing topic")
   String topic = "";

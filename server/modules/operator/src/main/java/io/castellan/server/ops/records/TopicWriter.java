@@ -43,8 +43,13 @@ public final class TopicWriter {
   private static final int REQUEST_BYTES = 1 << 20;
   private static final int REQUESTS_PER_BROKER = 5;
 
-  /** How long a batch may wait to fill up while input keeps arriving. */
-  private static final long LINGER_MS = 100;
+  /**
+   * How long a batch may wait to fill up while input keeps arriving. Each partition with records
+   * adds a millisecond, or a thousand of them would get only tiny batches.
+   */
+  private static final long MIN_LINGER_MS = 100;
+
+  private static final long MAX_LINGER_MS = 1_000;
 
   private static final long POLL_MS = 20;
 
@@ -134,7 +139,8 @@ public final class TopicWriter {
     if (nowMs >= refreshAtMs || leaders.isOld()) {
       refresh();
     }
-    while (sendRound(urgent ? nowMs : nowMs - LINGER_MS)) {
+    long lingerMs = urgent ? 0 : Math.min(MAX_LINGER_MS, MIN_LINGER_MS + active.size());
+    while (sendRound(nowMs - lingerMs)) {
       nowMs = Clock.SYSTEM.monotonicMs();
     }
   }
