@@ -221,6 +221,7 @@ final class ConfigTemplates {
         management.ssl.port = %s
         management.ssl.certfile = $(CASTELLAN_CONF_DIR)/node.pem
         management.ssl.keyfile = $(CASTELLAN_CONF_DIR)/node.pem
+        castellan.public_health_reasons = false
 
         # The port for rabbitmqctl. The nodes reach each other through Kafka's listener.
         distribution.listener.interface = 127.0.0.1

@@ -78,6 +78,7 @@ public final class AmqpConfig {
   private final int statisticsIntervalMs;
   private final int maxHttpBodySize;
   private final boolean prometheusPerObject;
+  private final boolean publicHealthReasons;
   private final String managementPathPrefix;
   private final ClusterFormation formation;
   private final Map<String, ErlangTerm> terms;
@@ -210,6 +211,7 @@ public final class AmqpConfig {
     statisticsIntervalMs = settings.number("collect_statistics_interval", 5000, 1, MAX);
     maxHttpBodySize = settings.number("management.http.max_body_size", 20 << 20, 1, MAX);
     prometheusPerObject = settings.flag("prometheus.return_per_object_metrics", false);
+    publicHealthReasons = settings.flag("castellan.public_health_reasons", true);
     managementPathPrefix =
         settings
             .get("management.path_prefix")
@@ -341,6 +343,11 @@ public final class AmqpConfig {
   /** Returns the variables of the process and of rabbitmq-env.conf that this was read with. */
   public Map<String, String> environment() {
     return environment;
+  }
+
+  /** Returns whether the probes that need no login say why they fail. */
+  public boolean hasPublicHealthReasons() {
+    return publicHealthReasons;
   }
 
   /** Reads the same files again. */

@@ -80,21 +80,10 @@ final class ManagementHandler implements AutoCloseable {
   /** Serves a request of the management port. The target has no path prefix. */
   void handle(HttpCall call, String target) {
     String authorization = call.header("Authorization");
-    if (call.method().matches("GET|HEAD") && PUBLIC.matcher(target).matches()) {
-      execute(
-          call,
-          () ->
-              respond(
-                  call,
-                  api()
-                      .serve(
-                          new ManagementRequest(
-                              broker.definitions(),
-                              ManagementUser.NOBODY,
-                              "GET",
-                              target,
-                              call::header,
-                              new byte[0]))));
+    if (call.method().matches("GET|HEAD")
+        && PUBLIC.matcher(target).matches()
+        && (authorization == null || broker.config().hasPublicHealthReasons())) {
+      execute(call, () -> serveWithoutLogin(call, target));
       return;
     } else if (authorization == null) {
       call.respond(
@@ -109,6 +98,24 @@ final class ManagementHandler implements AutoCloseable {
     } catch (ApiException refusal) {
       refuse(call, refusal);
     }
+  }
+
+  private void serveWithoutLogin(HttpCall call, String target) {
+    ManagementResponse reply =
+        api()
+            .serve(
+                new ManagementRequest(
+                    broker.definitions(),
+                    ManagementUser.NOBODY,
+                    "GET",
+                    target,
+                    call::header,
+                    new byte[0]));
+    if (reply.status() != 200 && !broker.config().hasPublicHealthReasons()) {
+      reply.body().release();
+      reply = ManagementResponse.of(reply.status(), ManagementJson.object("status", "failed"));
+    }
+    respond(call, reply);
   }
 
   void handleAsAdmin(HttpCall call) {
