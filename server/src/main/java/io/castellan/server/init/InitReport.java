@@ -27,7 +27,7 @@ final class InitReport {
     describe(plan, nodes);
     paragraph("Then check the cluster:");
     terminal.print(
-        "  castellan health "
+        "  castellan health --wait "
             + (profile == null
                 ? "--command-config " + quoted(directory.resolve("admin.properties"))
                 : "--profile " + profile));
