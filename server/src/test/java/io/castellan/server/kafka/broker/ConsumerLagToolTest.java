@@ -60,7 +60,18 @@ class ConsumerLagToolTest {
         runTool(2, "--what"),
         "invalid arguments");
     assertTrue(
-        runTool(1, "--bootstrap-server", "127.0.0.1:1").get(0).startsWith("castellan: broker at"));
+        runTool(1, "--bootstrap-server", "127.0.0.1:1")
+            .get(0)
+            .startsWith("castellan: No response from the broker at 127.0.0.1:1"));
+    Path damaged = Files.writeString(dir.resolve("damaged.p12"), "no key store");
+    Path config =
+        Files.write(
+            dir.resolve("tls.properties"),
+            List.of("security.protocol=SSL", "ssl.truststore.location=" + damaged));
+    assertTrue(
+        runTool(1, "--bootstrap-server", "127.0.0.1:1", "--command-config", config.toString())
+            .get(0)
+            .contains("damaged.p12"));
   }
 
   @Test

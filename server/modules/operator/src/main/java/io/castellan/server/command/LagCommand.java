@@ -1,9 +1,11 @@
 package io.castellan.server.command;
 
 import io.castellan.server.cli.ClusterOptions;
+import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.OperationException;
@@ -59,7 +61,14 @@ public final class LagCommand implements CommandAction {
 
   @Override
   public int run(Invocation call) throws IOException, InterruptedException {
-    var kafka = new KafkaClusterClient(call.connect(cluster.resolve(call), CLIENT), 0);
+    ClusterTarget target = cluster.resolve(call);
+    KafkaClusterClient kafka;
+    try {
+      kafka = new KafkaClusterClient(call.connect(target, CLIENT), 0);
+    } catch (ConfigException unusableLogin) {
+      throw new IOException(
+          unusableLogin.getMessage(), unusableLogin); // Scripts expect exit code 1.
+    }
     var table = new LagTable(partitions, watchIntervalSeconds > 0, call.terminal().out());
     return watchIntervalSeconds > 0
         ? watch(kafka, table, call.terminal())
