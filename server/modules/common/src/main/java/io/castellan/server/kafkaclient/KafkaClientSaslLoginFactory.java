@@ -47,11 +47,8 @@ public final class KafkaClientSaslLoginFactory {
       return oauthBearerLogin(security);
     }
     JaasSection section = section(security.jaas());
-    if (mechanism.equals("GSSAPI")
-        && section.modules().stream()
-            .allMatch(module -> module.className().matches(".*\\.(Plain|Scram)LoginModule"))) {
-      throw new ConfigException(
-          "sasl.mechanism is GSSAPI, the default, but the login has a password. Set it to SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN");
+    if (mechanism.equals("GSSAPI")) {
+      refusePassword(section);
     }
     SaslClientLogin login =
         KafkaSaslLoginFactory.create(mechanism, section, security.kerberosService());
@@ -65,10 +62,19 @@ public final class KafkaClientSaslLoginFactory {
   public static void check(KafkaClientSecurityConfig security) throws IOException {
     if ("GSSAPI".equals(security.mechanism())) {
       JaasSection section = section(security.jaas());
+      refusePassword(section);
       section.checkKeytab();
       KafkaSaslLoginFactory.serviceName(section, security.kerberosService());
     } else {
       createLazily(security);
+    }
+  }
+
+  private static void refusePassword(JaasSection section) {
+    if (section.modules().stream()
+        .allMatch(module -> module.className().matches(".*\\.(Plain|Scram)LoginModule"))) {
+      throw new ConfigException(
+          "sasl.mechanism is GSSAPI, the default, but the login has a password. Set it to SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN");
     }
   }
 
