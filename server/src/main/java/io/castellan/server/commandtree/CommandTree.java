@@ -3,6 +3,7 @@ package io.castellan.server.commandtree;
 import io.castellan.server.amqp.importer.ImportOptions;
 import io.castellan.server.balance.BalanceOptions;
 import io.castellan.server.bundle.BundleCommand;
+import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.UsageErrors;
@@ -27,11 +28,12 @@ import io.castellan.server.kafka.tier.s3.S3Config;
 import io.castellan.server.kafka.tier.s3.S3Store;
 import io.castellan.server.migrate.MigrateOptions;
 import io.castellan.server.ops.OperationException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** Finds the command that the arguments name, runs it, and turns its failure into an exit code. */
 public final class CommandTree {
@@ -51,67 +53,93 @@ public final class CommandTree {
           "build",
           "bench");
 
+  /** The commands that {@link #create} knows. */
+  static final List<String> JAVA_COMMANDS =
+      List.of(
+          "topic",
+          "group",
+          "lag",
+          "user",
+          "acl",
+          "produce",
+          "consume",
+          "schema",
+          "health",
+          "bundle",
+          "init",
+          "rebalance",
+          "drain",
+          "mirror",
+          "backup",
+          "restore",
+          "migrate",
+          "remote-orphans",
+          "import-rabbitmq",
+          "console",
+          "profile",
+          "completion");
+
   private CommandTree() {}
 
-  /** Creates only one command, because reading the annotations of all would delay each of them. */
-  private static Map<String, Supplier<Object>> commands() {
-    Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-    // Topics, groups and access
-    commands.put("topic", TopicCommand::new);
-    commands.put("group", GroupCommand::new);
-    commands.put("lag", LagCommand::new);
-    commands.put("user", UserCommand::new);
-    commands.put("acl", AclCommand::new);
-
-    // Records and schemas
-    commands.put("produce", ProduceCommand::new);
-    commands.put("consume", ConsumeCommand::new);
-    commands.put("schema", SchemaCommand::new);
-
-    // Health
-    commands.put("health", HealthCommand::new);
-    commands.put("bundle", BundleCommand::new);
-
-    // Set-up
-    commands.put("init", InitCommand::new);
-
-    // The operator's tools
-    commands.put("rebalance", BalanceOptions::new);
-    commands.put("drain", BalanceOptions.Drain::new);
-    commands.put("mirror", MirrorTool::new);
-    commands.put("backup", () -> BackupTool.command(config -> new S3Store(S3Config.parse(config))));
-    commands.put("restore", () -> new RestoreTool(config -> new S3Store(S3Config.parse(config))));
-    commands.put("migrate", MigrateOptions::new);
-    commands.put("remote-orphans", OrphanOptions::new);
-    commands.put("import-rabbitmq", ImportOptions::new);
-
-    commands.put("console", ConsoleOptions::new); // ConsoleMain runs it.
-    commands.put("profile", ProfileCommand::new);
-    commands.put("completion", CompletionCommand::new);
-    return commands;
-  }
-
   static List<String> names() {
-    return Stream.concat(SCRIPT_COMMANDS.stream(), commands().keySet().stream()).toList();
+    return Stream.concat(SCRIPT_COMMANDS.stream(), JAVA_COMMANDS.stream()).toList();
   }
 
+  /** Loads only one command, because reading the annotations of all would delay each of them. */
   static Object create(String name) {
-    Supplier<Object> command = commands().get(name);
-    if (command == null) {
-      throw new ConfigException(
-          name.startsWith("-")
-              ? "Put the command before its options. See castellan --help"
-              : UsageErrors.unknownCommand(name, names()));
+    return switch (name) {
+      case "topic" -> new TopicCommand();
+      case "group" -> new GroupCommand();
+      case "lag" -> new LagCommand();
+      case "user" -> new UserCommand();
+      case "acl" -> new AclCommand();
+      case "produce" -> new ProduceCommand();
+      case "consume" -> new ConsumeCommand();
+      case "schema" -> new SchemaCommand();
+      case "health" -> new HealthCommand();
+      case "bundle" -> new BundleCommand();
+      case "init" -> new InitCommand();
+      case "rebalance" -> new BalanceOptions();
+      case "drain" -> new BalanceOptions.Drain();
+      case "mirror" -> new MirrorTool();
+      case "backup" -> BackupTool.command(config -> new S3Store(S3Config.parse(config)));
+      case "restore" -> new RestoreTool(config -> new S3Store(S3Config.parse(config)));
+      case "migrate" -> new MigrateOptions();
+      case "remote-orphans" -> new OrphanOptions();
+      case "import-rabbitmq" -> new ImportOptions();
+      case "console" -> new ConsoleOptions(); // ConsoleMain runs it.
+      case "profile" -> new ProfileCommand();
+      case "completion" -> new CompletionCommand();
+      default ->
+          throw new ConfigException(
+              name.startsWith("-")
+                  ? "Put the command before its options. See castellan --help"
+                  : UsageErrors.unknownCommand(name, names()));
+    };
+  }
+
+  /**
+   * Leaves out the subcommands that are not chosen. A command that only groups others has no
+   * options.
+   */
+  private static Object prune(Object command, List<String> arguments) {
+    Command group = command.getClass().getAnnotation(Command.class);
+    if (group != null && !(command instanceof CommandAction) && !arguments.isEmpty()) {
+      for (Class<?> child : group.subcommands()) {
+        if (child.getAnnotation(Command.class).name().equals(arguments.get(0))) {
+          return new CommandLine(CommandSpec.create().name(group.name())).addSubcommand(child);
+        }
+      }
     }
-    return command.get();
+    return command;
   }
 
   /** Runs a command line without its first word, {@code castellan}, and returns the exit code. */
   public static int run(List<String> arguments, Terminal terminal, Map<String, String> environment)
       throws InterruptedException {
     try {
-      return CommandRunner.run(
-          create(arguments.get(0)), arguments.subList(1, arguments.size()), terminal, environment);
+      List<String> rest = arguments.subList(1, arguments.size());
+      return CommandRunner.run(prune(create(arguments.get(0)), rest), rest, terminal, environment);
     } catch (ConfigException | OperationException e) {
       terminal.notice(String.valueOf(e.getMessage()));
       return e instanceof ConfigException ? CommandRunner.EXIT_USAGE : CommandRunner.EXIT_FAILURE;

@@ -44,10 +44,8 @@ final class CompletionCommand implements CommandAction {
     commands.add(
         "    castellan) subcommands='%s help' flags=--version ;;"
             .formatted(String.join(" ", CommandTree.names())));
-    for (String name : CommandTree.names()) {
-      if (!CommandTree.SCRIPT_COMMANDS.contains(name)) {
-        add("castellan " + name, CommandLineParser.of(CommandTree.create(name)).getCommandSpec());
-      }
+    for (String name : CommandTree.JAVA_COMMANDS) {
+      add("castellan " + name, CommandLineParser.of(CommandTree.create(name)).getCommandSpec());
     }
     String scripted =
         CommandTree.SCRIPT_COMMANDS.stream()

@@ -114,11 +114,13 @@ public final class ClassArchive {
     Map<String, String> environment =
         Map.of("XDG_CONFIG_HOME", dir.toString(), Profiles.VARIABLE, "training");
     new Profiles(environment).replace("training", Map.of("bootstrap.servers", HOST + ":" + port));
+    System.setProperty("castellan.transport", "nio"); // as KafkaTools does
     for (String line : List.of("topic list", "topic list --json")) {
       if (CommandTree.run(List.of(line.split(" ")), Terminal.silent(), environment) != 0) {
         throw new IllegalStateException("castellan " + line + " failed");
       }
     }
+    System.clearProperty("castellan.transport");
   }
 
   static void check(ApiKey api, short errorCode) {

@@ -39,6 +39,9 @@ public final class KafkaTools {
   private static final Set<String> LOGGING =
       Set.of("storage", "migrate", "init", "mirror", "backup", "restore", "remote-orphans");
 
+  /** The commands that send too few requests to make up for unpacking epoll's library. */
+  private static final Set<String> BRIEF = Set.of("topic", "group", "lag", "user", "acl", "health");
+
   private KafkaTools() {}
 
   /** Runs the Kafka tool that the first argument names, and exits with that tool's exit code. */
@@ -60,6 +63,9 @@ public final class KafkaTools {
     if (!LOGGING.contains(words.get(0))
         && System.getProperty("castellan.log.level", "ERROR").equals("ERROR")) {
       skipLogging();
+    }
+    if (BRIEF.contains(words.get(0))) {
+      System.getProperties().putIfAbsent("castellan.transport", "nio");
     }
     // picocli would search every jar for Groovy, and load JDBC.
     System.setProperty("picocli.disable.closures", "true");

@@ -40,10 +40,8 @@ class CommandTreeTest {
 
   @Test
   void everyCommandHasHelp() throws Exception {
-    for (String name : CommandTree.names()) {
-      if (!CommandTree.SCRIPT_COMMANDS.contains(name)) {
-        assertHelp(name, CommandLineParser.of(CommandTree.create(name)));
-      }
+    for (String name : CommandTree.JAVA_COMMANDS) {
+      assertHelp(name, CommandLineParser.of(CommandTree.create(name)));
     }
   }
 
