@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.health.StopRule;
 import io.castellan.server.health.StopVerdict;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,11 +21,26 @@ class RollingRestartDocsTest {
       systemctl() { echo restarted; }
       """;
 
+  private static String block(int index) throws IOException {
+    String manual = Files.readString(Path.of("../docs/clusters.md"));
+    return manual.substring(manual.indexOf("## Rolling restart"))
+        .split("```(sh)?", -1)[2 * index + 1];
+  }
+
+  @Test
+  void restartsOnlyIfTheCommandSaysYes() throws Exception {
+    for (int exitCode : List.of(0, 1, 3)) {
+      String stub = "castellan() { echo $2; return " + exitCode + "; }";
+      Process shell = new ProcessBuilder("bash", "-c", STUBS + stub + block(0)).start();
+      assertEquals(
+          exitCode == 0 ? "--can-stop\nrestarted\n--wait\n" : "--can-stop\n",
+          new String(shell.getInputStream().readAllBytes(), UTF_8));
+    }
+  }
+
   @Test
   void waitsOnlyWhileWaitingHelps() throws Exception {
-    String manual = Files.readString(Path.of("../docs/clusters.md"));
-    String commands =
-        manual.substring(manual.indexOf("## Rolling restart")).split("```(sh)?", -1)[1];
+    String commands = block(1);
     String first = StopVerdict.unknown("a node is down").text();
     for (StopVerdict next :
         List.of(StopVerdict.SAFE, StopRule.majority(1, List.of(1), List.of(1)))) {

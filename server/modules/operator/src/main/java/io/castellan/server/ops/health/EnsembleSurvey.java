@@ -100,13 +100,15 @@ record EnsembleSurvey(
       List<StateUsage> state =
           new StateUsageProbe(LocalServerStatusProvider.NONE)
               .remote(session, status.members(), skipped);
-      return new EnsembleSurvey(
-          status,
-          members == null || members.isBlank() || !status.warnings().isEmpty()
-              ? null
-              : Membership.parseFromPeer(members),
-          state,
-          skipped);
+      return new EnsembleSurvey(status, parse(members), state, skipped);
+    }
+  }
+
+  private static @Nullable Membership parse(@Nullable String members) {
+    try {
+      return members == null || members.isBlank() ? null : Membership.parseFromPeer(members);
+    } catch (ConfigException unreadable) {
+      return null;
     }
   }
 
@@ -169,7 +171,7 @@ record EnsembleSurvey(
         || members.size() != membership.servers().size()
         || count(EnsembleMember.Role.LEADER) != 1) {
       return StopVerdict.unknown(
-          "not every ZooKeeper server is known. Name each once with --zookeeper, with a login that may read /zookeeper/config");
+          "ZooKeeper's leader or some of its servers are not known. If that lasts, name each once with --zookeeper, with a login that may read /zookeeper/config");
     } else if (!membership.groups().isEmpty()) {
       return StopVerdict.unknown(
           "the ensemble has a hierarchical quorum. Ask the node's own /health/can-stop");
