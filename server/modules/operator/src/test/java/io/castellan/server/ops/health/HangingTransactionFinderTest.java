@@ -80,7 +80,7 @@ class HangingTransactionFinderTest {
             new KafkaClusterClient(
                 ClusterClient.open(
                     transport,
-                    List.of(new HostPort("127.0.0.1", port)),
+                    List.of(new HostPort("127.0.0.1", server.getLocalPort())),
                     KafkaClientSecurityConfig.NONE,
                     new BrokerClientConfig("test", 3_000, 15_000, 1 << 20)))) {
       port = server.getLocalPort();
