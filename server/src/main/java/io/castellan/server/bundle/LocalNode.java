@@ -2,6 +2,7 @@ package io.castellan.server.bundle;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.castellan.server.config.PortOffset;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -169,12 +170,24 @@ record LocalNode(
             .toList();
   }
 
+  PortOffset portOffset() {
+    return values("--port-offset").stream()
+        .map(PortOffset::parse)
+        .findFirst()
+        .orElse(PortOffset.NONE);
+  }
+
   boolean isFromEnv() {
     return arguments.contains(FROM_ENV);
   }
 
   boolean isAmqpOnly() {
-    return !isFromEnv() && file(ZOO_CFG) == null && file(SERVER_PROPERTIES) == null;
+    return !isFromEnv()
+        && file(ZOO_CFG) == null
+        && file(SERVER_PROPERTIES) == null
+        && (arguments.contains(RABBITMQ_CONF)
+            || arguments.stream()
+                .anyMatch(argument -> argument.matches("rabbitmq-server|.*\\.RabbitServer")));
   }
 
   /** Returns whether this node has every config that the other names. */

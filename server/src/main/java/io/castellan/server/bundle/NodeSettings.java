@@ -8,6 +8,7 @@ import io.castellan.server.config.ConfigFileCharsetDecoder;
 import io.castellan.server.config.ConfigSecrets;
 import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.PortOffset;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.env.ServerConfigFromEnvVars;
 import java.io.File;
@@ -21,8 +22,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -280,12 +281,16 @@ final class NodeSettings {
       return;
     }
     read(main, this::readAmqpFile); // Also if it is invalid.
-    Map<String, String> variables = new HashMap<>(node.environment());
+    Map<String, String> variables =
+        new HashMap<>(AmqpConfig.withOffset(node.environment(), node.portOffset()));
     AmqpConfig config;
     if (hasKafka()) {
       Path data = dataDirectories().get(get("dataDir").isEmpty() ? 0 : 1).get(0);
       if (!node.isFromEnv()) {
         variables.put("SYS_PREFIX", data.toString()); // As in ServerConfig.withBrokersAmqp
+      }
+      if (main != null) {
+        variables.put("CASTELLAN_CONF_DIR", main.resolveSibling("").toString());
       }
       config = AmqpConfig.besideBroker(main, data, variables);
     } else {
@@ -333,9 +338,10 @@ final class NodeSettings {
     return named != null ? named : path(key);
   }
 
-  private Map<String, String> show(Path file, Function<Path, Map<String, String>> parser) {
+  private Map<String, String> show(
+      Path file, BiFunction<Path, PortOffset, Map<String, String>> parser) {
     redactor.learnEmbedded(text(file));
-    Map<String, String> values = parser.apply(file);
+    Map<String, String> values = parser.apply(file, node.portOffset());
     show(String.valueOf(file.getFileName()), values, ConfigSecrets::isPublic);
     return values;
   }

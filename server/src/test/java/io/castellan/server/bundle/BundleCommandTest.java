@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.Castellan;
 import io.castellan.server.commandtree.CommandRun;
+import io.castellan.server.config.HostPort;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -89,7 +91,7 @@ class BundleCommandTest {
         heartbeat = 77 # canary-note
         default_pass = 'canary#rabbit'
         anonymous_login_pass = $(INDIRECT)
-        load_definitions = DIR/definitions.json
+        load_definitions = $(CASTELLAN_CONF_DIR)/definitions.json
         """);
     write(
         "advanced.config",
@@ -188,6 +190,23 @@ class BundleCommandTest {
     }
 
     assertHas(contents(file), "num.partitions=7", "KAFKA_NUM_PARTITIONS=7", "KAFKA_ODD=[hidden]");
+  }
+
+  @Test
+  void portOffsetLeadsToTheNodesOwnPortsAndData() throws Exception {
+    write("server.properties", "listeners=PLAINTEXT://:9092\nlog.dirs=data/kafka\n");
+    var settings =
+        new NodeSettings(
+            new LocalNode(
+                null,
+                directory,
+                List.of("--port-offset=100", "--server-properties=server.properties"),
+                Map.of()),
+            new Redactor());
+
+    assertEquals(Optional.of(new HostPort("127.0.0.1", 9192)), settings.listener("PLAINTEXT"));
+    assertEquals(
+        List.of(List.of(directory.resolve("data/kafka-offset-100"))), settings.dataDirectories());
   }
 
   @Test

@@ -25,12 +25,17 @@ public final class ConfigSecrets {
     return key != null && !key.isSensitive();
   }
 
-  public static Map<String, String> readKafka(Path file) {
-    return ConfigFile.ofKafka(file).values();
+  public static Map<String, String> readKafka(Path file, PortOffset offset) {
+    return values(ConfigFile.ofKafka(file), offset);
   }
 
-  public static Map<String, String> readZooKeeper(Path file) {
-    return ConfigFile.ofZooKeeper(file).values();
+  public static Map<String, String> readZooKeeper(Path file, PortOffset offset) {
+    return values(ConfigFile.ofZooKeeper(file), offset);
+  }
+
+  private static Map<String, String> values(ConfigFile file, PortOffset offset) {
+    offset.applyTo(file);
+    return file.values();
   }
 
   /** Returns the entries with the values of their config providers. */
