@@ -121,6 +121,11 @@ final class ConfigFile {
     return String.join(",", paths);
   }
 
+  /** Reads a schema-registry.properties. */
+  static ConfigFile ofRegistry(Path file) {
+    return new ConfigFile(file, ValueCleanupRules::ofRegistry);
+  }
+
   /** Returns the effective values by key. For a duplicate key, the last value wins. */
   Map<String, String> values() {
     return values;

@@ -1,5 +1,6 @@
 package io.castellan.server.config;
 
+import java.net.URL;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -31,6 +33,9 @@ public final class ConfluentRegistryKeys {
       Settings.LISTENER_PREFIX + SchemaRegistryConfig.LISTENER_NAME + ".";
   private static final String CLIENT_AUTH = TLS_PREFIX + "ssl.client.auth";
   private static final Pattern URL = Pattern.compile("(\\w+)://([^/]*:\\d+)/?");
+
+  /** In the file that Confluent ships. Everyone knows it, so it protects nothing. */
+  private static final String SHIPPED_SECRET = "REPLACE_ME_WITH_HIGH_ENTROPY_STRING";
 
   /** Our key and Confluent's. Of two for one of ours the first wins, as it does there. */
   private static final List<Map.Entry<String, String>> RENAMED =
@@ -89,7 +94,18 @@ public final class ConfluentRegistryKeys {
    */
   static Map<String, String> withFile(Map<String, String> broker, Consumer<String> warn) {
     Path path = Path.of(broker.getOrDefault(SchemaRegistryConfig.FILE, "").strip());
-    ConfigFile file = ConfigFile.ofKafka(path);
+    Map<String, String> merged = new TreeMap<>(broker);
+    read(path, warn, (keys, sourceOf) -> translate(keys, sourceOf, broker, warn))
+        .forEach((key, value) -> merged.put(key, value.text()));
+    return merged;
+  }
+
+  /** Gives a parser the keys of a file, and what names the line of each. */
+  static <T> T read(
+      Path path,
+      Consumer<String> warn,
+      BiFunction<Map<String, String>, UnaryOperator<String>, T> parser) {
+    ConfigFile file = ConfigFile.ofRegistry(path);
     file.warnings("Confluent's Schema Registry").forEach(warn);
     Map<String, String> keys;
     try {
@@ -97,10 +113,7 @@ public final class ConfluentRegistryKeys {
     } catch (ConfigException e) {
       throw e.withMessage(path + ": " + e.getMessage());
     }
-    Map<String, String> merged = new TreeMap<>(broker);
-    translate(keys, key -> path + ": " + file.describeLocation(key), broker, warn)
-        .forEach((key, value) -> merged.put(key, value.text()));
-    return merged;
+    return parser.apply(keys, key -> path + ": " + file.describeLocation(key));
   }
 
   /**
@@ -140,7 +153,8 @@ public final class ConfluentRegistryKeys {
     List<String> urls = new ArrayList<>();
     Set<String> secure = new TreeSet<>();
     for (String url :
-        SchemaRegistryConfig.urls(take("listeners", "http://0.0.0.0:" + take("port", "8081")))) {
+        SchemaRegistryConfig.urls(
+            take("listeners", "http://0.0.0.0:" + take("port", "8081")).replaceFirst(",$", ""))) {
       Matcher parts = URL.matcher(url);
       String name = parts.matches() ? parts.group(1).toLowerCase(Locale.ROOT) : "";
       String protocol = protocols.getOrDefault(name, "");
@@ -223,7 +237,9 @@ public final class ConfluentRegistryKeys {
     List<String> ignored = new ArrayList<>();
     unread.forEach(
         (key, value) -> {
-          if (key.startsWith("metadata.encoder.") && key.endsWith("secret")) {
+          if (key.startsWith("metadata.encoder.") && value.equals(SHIPPED_SECRET)) {
+            ignored.add(sourceOf.apply(key));
+          } else if (key.startsWith("metadata.encoder.") && key.endsWith("secret")) {
             throw new ConfigException(
                 sourceOf.apply(key)
                     + ": the registry cannot encrypt metadata, and would store sensitive properties as plain text. If no schema has any, remove this setting");
@@ -231,9 +247,10 @@ public final class ConfluentRegistryKeys {
               && !UNRESTRICTED.matcher(value).matches()) {
             throw new ConfigException(
                 sourceOf.apply(key)
-                    + ": this access control is not supported, and the registry would run without it. The registry checks the"
+                    + ": this access control is not supported, and the registry would run without it. In a broker, the registry checks the"
                     + " users and ACLs of Kafka. First add its users to an advertised SASL listener, which Kafka's clients need"
-                    + " not use, and then remove this setting (docs/schema-registry.md#replacing-basic-authentication)");
+                    + " not use, and then remove this setting (docs/schema-registry.md#replacing-basic-authentication)."
+                    + " A standalone registry has only BASIC and client certificates");
           } else if (key.endsWith(".eligibility") && !value.equalsIgnoreCase("true")) {
             throw new ConfigException(
                 sourceOf.apply(key)

@@ -111,6 +111,16 @@ enum ValueCleanupRules {
     return of(key, known != null ? known : ConfigTable.zoo().find("zookeeper." + key));
   }
 
+  /** Returns the rules for a key in the schema-registry.properties of Confluent's registry. */
+  static ValueCleanupRules ofRegistry(String key) {
+    boolean plain =
+        key.matches(
+            "kafkastore\\.(topic(\\.replication\\.factor)?|connection\\.url)|port|listener\\.protocol\\.map|mode\\.mutability"
+                + "|(authentication|access\\.control|schema\\.validate)\\..+|ssl\\.client\\.authentication"
+                + "|.*\\.(compatibility\\.level|group\\.id|eligibility|extension\\.class(es)?)");
+    return plain ? PLAIN : ofKafka(key.replaceFirst("^kafkastore\\.", ""));
+  }
+
   private static ValueCleanupRules of(String name, @Nullable ConfigKey known) {
     if (FREE_TEXT_KEYS.contains(name)) {
       return FREE_TEXT;
