@@ -27,6 +27,7 @@ import io.castellan.server.service.NodeHealth;
 import io.castellan.server.service.QuorumService;
 import io.castellan.server.service.RegistryService;
 import io.castellan.server.service.Service;
+import io.castellan.server.service.StandaloneRegistryService;
 import io.castellan.server.service.ZooKeeperService;
 import io.castellan.server.startup.ServerConfig;
 import io.castellan.server.storage.NativeLibraries;
@@ -134,6 +135,9 @@ public final class Node implements AutoCloseable {
         registry == null || brokerService == null
             ? null
             : add(new RegistryService(registry, brokerService)).api();
+    if (config.standaloneRegistry() != null) {
+      add(new StandaloneRegistryService(config.standaloneRegistry()));
+    }
     BrokerConfig broker = config.broker();
     if (broker != null
         && brokerService != null
@@ -261,7 +265,8 @@ public final class Node implements AutoCloseable {
       resources.add(server).start();
       summary.addAll(server.summary());
     }
-    if (config.amqp() == null || config.broker() != null) { // rabbitmq-server has no such keys.
+    // rabbitmq-server and a standalone registry have no such keys.
+    if ((config.amqp() == null && config.standaloneRegistry() == null) || config.broker() != null) {
       summary.addAll(console.summary());
     }
     health.onStarted();

@@ -2,6 +2,7 @@ package io.castellan.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,8 +18,10 @@ import io.castellan.server.auth.oauth.TestIdentityProvider;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.SchemaRegistryConfig;
+import io.castellan.server.config.StandaloneRegistryConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.cub.CubTool;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
@@ -27,9 +30,11 @@ import io.castellan.server.kafkaclient.ConditionalAppend;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.CastellanVersion;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.server.startup.ServerConfig;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -40,12 +45,17 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import javax.net.ssl.KeyManagerFactory;
@@ -160,6 +170,83 @@ class RegistryNodeTest {
       assertTrue(StateBudget.PROCESS.used(StateKind.SCHEMAS) > usedBefore + doc.length());
     }
     assertEquals(usedBefore, StateBudget.PROCESS.used(StateKind.SCHEMAS));
+  }
+
+  private static Node startStandalone(RegistryClient address, String key, int storePort)
+      throws Exception {
+    Map<String, String> keys =
+        Map.of("listeners", address.url(), "kafkastore." + key, "127.0.0.1:" + storePort);
+    return Node.startEmbedded(
+        ServerConfig.ofRegistry(
+            StandaloneRegistryConfig.ofVariables(keys, Map.of(), name -> name, warning -> {}),
+            List.of()));
+  }
+
+  @Test
+  @SuppressWarnings("try")
+  void standaloneRegistriesWaitForTheBrokerOutliveItAndWriteBesideItsRegistry() throws Exception {
+    List<RegistryClient> all =
+        List.of(RegistryClient.of(FreePorts.free()), RegistryClient.of(FreePorts.free()), registry);
+    Map<Integer, String> names = new ConcurrentHashMap<>();
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try (Closer standalone = new Closer()) {
+      standalone.add(threads::shutdownNow);
+      List<Future<Node>> waiting =
+          List.of(
+              threads.submit(() -> startStandalone(all.get(0), "bootstrap.servers", kafkaPort)),
+              threads.submit(() -> startStandalone(all.get(1), "connection.url", zooKeeperPort)));
+      for (String round : List.of("A", "B")) {
+        try (Node broker = start()) {
+          for (Future<Node> node : waiting) {
+            assertNull(standalone.add(node.get()).broker());
+          }
+          waiting = List.of();
+          List<Future<?>> writes = new ArrayList<>();
+          for (int i = 0; i < 30; i++) {
+            String name = round + i;
+            RegistryClient writer = all.get(i % 3);
+            writes.add(threads.submit(() -> assertNull(names.put(writer.id(name, name, 3), name))));
+          }
+          for (Future<?> write : writes) {
+            write.get();
+          }
+          all.forEach(reader -> assertServes(reader, names));
+        }
+        assertServes(all.get(0), names);
+      }
+    }
+    assertEquals(60, Collections.max(names.keySet()));
+  }
+
+  private static void assertServes(RegistryClient reader, Map<Integer, String> names) {
+    names.forEach(
+        (id, name) ->
+            assertTrue(
+                reader.get("/schemas/ids/" + id + "/schema").contains('"' + name + '"'), name));
+  }
+
+  @Test
+  @SuppressWarnings("try")
+  void cubReportsWhetherTheServersAreReady() throws Exception {
+    String kafka = "127.0.0.1:" + kafkaPort;
+    String zooKeeper = "127.0.0.1:" + zooKeeperPort;
+    assertCub(1, zooKeeper, "zk-ready", zooKeeper, "0");
+    assertCub(1, kafka, "kafka-ready", "-b", kafka, "1", "0");
+    assertCub(2, "either -b or -z", "kafka-ready", "1", "0");
+    assertCub(2, "SECONDS", "zk-ready", zooKeeper);
+    try (Node node = start()) {
+      assertCub(0, "[]", "zk-ready", zooKeeper + "/absent", "60");
+      assertCub(0, "[]", "kafka-ready", "1", "60", "-b", "INTERNAL://" + kafka);
+      assertCub(0, "[]", "kafka-ready", "-z", zooKeeper, "1", "60");
+      assertCub(1, "expected 2 brokers, but found 1", "kafka-ready", "-b", kafka, "2", "1");
+    }
+  }
+
+  private static void assertCub(int exitCode, String error, String... arguments)
+      throws InterruptedException {
+    List<String> errors = new ArrayList<>();
+    assertEquals(exitCode, CubTool.run(List.of(arguments), errors::add), errors::toString);
+    assertTrue(errors.toString().contains(error), errors::toString);
   }
 
   @Test

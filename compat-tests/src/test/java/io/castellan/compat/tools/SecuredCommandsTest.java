@@ -53,6 +53,15 @@ class SecuredCommandsTest implements AdminCommandScenarios {
     return cluster;
   }
 
+  // The standalone registry
+
+  @Test
+  void standaloneRegistriesShareATopicWithTheAclsOfConfluents() throws Exception {
+    try (var scenario = new StandaloneRegistryScenario(cluster)) {
+      scenario.run();
+    }
+  }
+
   // Records and schemas
 
   @Test

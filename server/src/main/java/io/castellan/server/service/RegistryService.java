@@ -2,7 +2,6 @@ package io.castellan.server.service;
 
 import io.castellan.server.auth.Principal;
 import io.castellan.server.auth.SaslServerMechanism;
-import io.castellan.server.config.HostPort;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.http.HttpApi;
@@ -29,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  * after a disk failure, so each call looks the broker up. Thread-safe.
  */
 public final class RegistryService implements Service, LocalBroker {
-  private final SchemaRegistryConfig config;
   private final BrokerService brokerService;
   private final SchemaRegistry registry;
   private final List<String> urls = new ArrayList<>();
@@ -37,25 +35,13 @@ public final class RegistryService implements Service, LocalBroker {
   private @Nullable LogCluster cluster;
 
   public RegistryService(SchemaRegistryConfig config, BrokerService brokerService) {
-    this.config = config;
     this.brokerService = brokerService;
     this.registry = new SchemaRegistry(config, this, StateBudget.PROCESS, Clock.SYSTEM);
   }
 
   @Override
   public void start() throws IOException {
-    for (SchemaRegistryConfig.Listener listener : config.listeners()) {
-      InetSocketAddress bound;
-      try {
-        bound = registry.listen(listener);
-      } catch (IOException e) {
-        throw new IOException(SchemaRegistryConfig.LISTENER + ": " + e.getMessage(), e);
-      }
-      String host =
-          bound.getAddress().isAnyLocalAddress() ? "localhost" : listener.address().getHostString();
-      urls.add(
-          (listener.tls() == null ? "http://" : "https://") + new HostPort(host, bound.getPort()));
-    }
+    urls.addAll(registry.listen(SchemaRegistryConfig.LISTENER));
   }
 
   /** Returns the registry's API, for the console. */

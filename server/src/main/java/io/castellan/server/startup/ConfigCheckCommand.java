@@ -1,6 +1,7 @@
 package io.castellan.server.startup;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.StandaloneRegistryConfig;
 import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.kafka.tier.RemoteLogManager;
 import io.castellan.server.logging.config.LogConfigException;
@@ -43,6 +44,12 @@ public final class ConfigCheckCommand {
       config = ServerConfig.load(commandLine, environment, systemProperties);
       warnings.addAll(config.warnings());
       warnings.addAll(ConfigChecker.check(config));
+    }
+    StandaloneRegistryConfig registry = config.standaloneRegistry();
+    if (registry != null) {
+      lines.add(
+          "The schema registry would use topic %s of %s"
+              .formatted(registry.registry().topic(), registry.store()));
     }
     if (config.broker() != null) {
       ConfigChecker.checkBrokerId(config.broker());

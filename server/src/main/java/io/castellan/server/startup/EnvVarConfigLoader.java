@@ -86,6 +86,9 @@ public final class EnvVarConfigLoader {
   }
 
   private ServerConfig validate(Map<String, String> environment) {
+    if (variables.registry() != null) {
+      return ServerConfig.ofRegistry(variables.registry(), variables.warnings());
+    }
     List<String> warnings = new ArrayList<>(variables.warnings());
     OriginTrackedProperties zooKeeperKeys = variables.zooKeeper();
     OriginTrackedProperties brokerKeys = variables.broker();

@@ -15,13 +15,18 @@ import org.jspecify.annotations.Nullable;
  * @param serverProperties the broker config file, or null to run without a broker
  * @param fromEnv whether the config comes from environment variables instead of files
  * @param overrides {@code key=value} pairs that override server.properties
+ * @param standaloneRegistry the file of a schema registry that is the only server, or null
  */
 public record ServerCommandLineOptions(
     @Nullable Path zooCfg,
     @Nullable Path serverProperties,
     boolean fromEnv,
     List<String> overrides,
-    PortOffset portOffset) {
+    PortOffset portOffset,
+    @Nullable Path standaloneRegistry) {
+
+  /** What {@code bin/schema-registry-start} passes, with its file and nothing else. */
+  private static final String STANDALONE_REGISTRY = "--standalone-registry";
 
   /**
    * Parses {@code [--zoo-cfg FILE] [--server-properties FILE] [--from-env] [--port-offset N]
@@ -31,6 +36,10 @@ public record ServerCommandLineOptions(
    * @throws ConfigException naming the invalid argument
    */
   public static ServerCommandLineOptions parse(List<String> arguments) {
+    if (arguments.size() == 2 && arguments.get(0).equals(STANDALONE_REGISTRY)) {
+      return new ServerCommandLineOptions(
+          null, null, false, List.of(), PortOffset.NONE, Path.of(arguments.get(1)));
+    }
     Path zooCfg = null;
     Path serverProperties = null;
     boolean fromEnv = false;
@@ -98,7 +107,7 @@ public record ServerCommandLineOptions(
             "--from-env cannot be used with --zoo-cfg or --server-properties. Use either variables"
                 + " or files");
       }
-      return new ServerCommandLineOptions(null, null, true, List.copyOf(overrides), offset);
+      return new ServerCommandLineOptions(null, null, true, List.copyOf(overrides), offset, null);
     }
     if (zooCfg == null && serverProperties == null) {
       throw new ConfigException(
@@ -110,7 +119,7 @@ public record ServerCommandLineOptions(
     }
     if (serverProperties == null && (registry || registryFile != null)) {
       throw new ConfigException(
-          "The schema registry keeps its schemas in a topic. Add --server-properties FILE");
+          "The schema registry keeps its schemas in a topic. Add --server-properties FILE, or run schema-registry-start");
     }
     if (serverProperties == null && !overrides.isEmpty()) {
       throw new ConfigException(
@@ -119,7 +128,7 @@ public record ServerCommandLineOptions(
               + " cannot be applied without a broker config. Add --server-properties FILE");
     }
     return new ServerCommandLineOptions(
-        zooCfg, serverProperties, false, List.copyOf(overrides), offset);
+        zooCfg, serverProperties, false, List.copyOf(overrides), offset, null);
   }
 
   private static boolean isOption(String name) {

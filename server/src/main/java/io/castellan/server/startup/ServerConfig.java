@@ -8,6 +8,7 @@ import io.castellan.server.config.KeyReport;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.StandaloneRegistryConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param kraft the KRaft-style config, or null in ZooKeeper mode. It contains the embedded
  *     ZooKeeper server's config, so {@code zooKeeper} is then null
  * @param amqp the AMQP config, or null to run without AMQP
+ * @param standaloneRegistry null unless the schema registry is the only server
  * @param warnings the lines to log at startup, each starting with the source that it is about
  */
 public record ServerConfig(
@@ -37,6 +39,7 @@ public record ServerConfig(
     @Nullable BrokerConfig broker,
     @Nullable KraftConfig kraft,
     @Nullable AmqpConfig amqp,
+    @Nullable StandaloneRegistryConfig standaloneRegistry,
     List<String> warnings) {
 
   static final String AMQP_ENABLE = "castellan.amqp.enable";
@@ -51,6 +54,26 @@ public record ServerConfig(
     this(zooKeeper, broker, kraft, null, warnings);
   }
 
+  /** Creates the config of any process but a standalone registry. */
+  public ServerConfig(
+      @Nullable ZooCfg zooKeeper,
+      @Nullable BrokerConfig broker,
+      @Nullable KraftConfig kraft,
+      @Nullable AmqpConfig amqp,
+      List<String> warnings) {
+    this(zooKeeper, broker, kraft, amqp, null, warnings);
+  }
+
+  /**
+   * Returns the config of a process that has only the schema registry.
+   *
+   * @throws ConfigException if a file that it names is unusable
+   */
+  public static ServerConfig ofRegistry(StandaloneRegistryConfig registry, List<String> warnings) {
+    StandaloneRegistryCheck.run(registry);
+    return new ServerConfig(null, null, null, null, registry, List.copyOf(warnings));
+  }
+
   /**
    * Reads and validates the config that the command line names.
    *
@@ -63,6 +86,10 @@ public record ServerConfig(
     Path zooFile = commandLine.zooCfg();
     Path brokerFile = commandLine.serverProperties();
     List<String> warnings = new ArrayList<>();
+    Path registryFile = commandLine.standaloneRegistry();
+    if (registryFile != null) {
+      return ofRegistry(StandaloneRegistryConfig.load(registryFile, warnings::add), warnings);
+    }
     ZooCfg zooKeeper = null;
     if (zooFile != null) {
       zooKeeper = ZooCfg.load(zooFile, commandLine.portOffset(), systemProperties);
@@ -206,7 +233,7 @@ public record ServerConfig(
   }
 
   ServerConfig withWarnings(List<String> lines) {
-    return new ServerConfig(zooKeeper, broker, kraft, amqp, List.copyOf(lines));
+    return new ServerConfig(zooKeeper, broker, kraft, amqp, standaloneRegistry, List.copyOf(lines));
   }
 
   private static void addWarnings(List<String> warnings, String source, KeyReport report) {

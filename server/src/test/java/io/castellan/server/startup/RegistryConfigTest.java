@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.tls.TestKeyStoreGenerator;
@@ -171,6 +172,54 @@ class RegistryConfigTest {
             .schemaRegistry());
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      KAFKASTORE_BOOTSTRAP_SERVERS="a:1,b:2," | a:1,b:2 (PLAINTEXT)
+      KAFKASTORE_BOOTSTRAP_SERVERS=PLAINTEXT://a:1,PLAINTEXT_HOST://localhost:2,SSL://a:3 | a:1 (PLAINTEXT)
+      KAFKASTORE_BOOTSTRAP_SERVERS=INTERNAL://a:1 SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL=z:2 | a:1 (PLAINTEXT)
+      KAFKA_BROKERS=SSL://a:1 KAFKA_BOOTSTRAP_SERVERS=b:2 | a:1 (SSL)
+      KAFKASTORE_CONNECTION_URL=z:2/kafka | the brokers of ZooKeeper z:2/kafka (PLAINTEXT)
+      """)
+  void variablesWithoutABrokersRunOnlyTheRegistry(String settings, String cluster) {
+    ServerConfig config = variables("SCHEMA_REGISTRY_" + settings).config();
+    assertNull(config.broker());
+    assertNull(config.zooKeeper());
+    assertEquals(cluster, Objects.requireNonNull(config.standaloneRegistry()).store().toString());
+    assertTrue(
+        config.warnings().get(0).contains("open to the network"), config.warnings()::toString);
+  }
+
+  @Test
+  void emptyVariableTurnsHostNameVerificationOff() {
+    ServerConfig config =
+        variables(
+                "SCHEMA_REGISTRY_KAFKA_BROKERS=SSL://a:1 SCHEMA_REGISTRY_KAFKASTORE_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM=")
+            .config();
+    assertEquals(
+        KafkaClientSecurityConfig.readTls(Map.of("ssl.endpoint.identification.algorithm", "")),
+        Objects.requireNonNull(config.standaloneRegistry()).store().security().tls());
+  }
+
+  @Test
+  void shippedFileIsAcceptedAlsoWithQuotesAndComments() throws IOException {
+    ServerCommandLineOptions inBroker =
+        files(
+            "listeners=http://127.0.0.1:8081, kafkastore.bootstrap.servers=\"PLAINTEXT://k:1\"\t#\tbrokers kafkastore.topic='_s'"
+                + " metadata.encoder.secret=REPLACE_ME_WITH_HIGH_ENTROPY_STRING"
+                + " resource.extension.class=io.confluent.dekregistry.DekRegistryResourceExtension\t#\tkeys",
+            "");
+    assertEquals("_s", registry(ServerConfig.load(inBroker, Map.of(), Map.of())).topic());
+    var alone =
+        ServerCommandLineOptions.parse(
+            List.of("--standalone-registry", directory + "/schema-registry.properties"));
+    assertEquals(
+        "The schema registry would use topic _s of k:1 (PLAINTEXT)",
+        ConfigCheckCommand.run(alone, Map.of(), Map.of()).get(0));
+  }
+
   @Test
   void tlsVariablesDoNotMixWithTheBrokers() throws Exception {
     Path keys = TestKeyStoreGenerator.make(directory.resolve("keys.p12"), "CN=sr", "ip:127.0.0.1");
@@ -195,8 +244,15 @@ class RegistryConfigTest {
       delimiter = '|',
       textBlock =
           """
-      SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=k:9092 | SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: the schema registry runs in a broker
-      SCHEMA_REGISTRY_KAFKA_BROKERS=k:9092 | SCHEMA_REGISTRY_LISTENERS=http://0.0.0.0:8081, and give them this container's name
+      SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=k:x | SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: k:x is not a valid address
+      SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL=z:x | SCHEMA_REGISTRY_KAFKASTORE_CONNECTION_URL: z:x is not a valid address
+      SCHEMA_REGISTRY_KAFKA_BROKERS=SSL://k:1 SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL=PLAINTEXT | SCHEMA_REGISTRY_KAFKA_BROKERS: no address is for
+      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL=TLS | SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL: security.protocol: TLS
+      SCHEMA_REGISTRY_KAFKA_BROKERS=SASL_SSL://k:1 | kafkastore.sasl.jaas.config is not set
+      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_KAFKASTORE_TOPIC=a/b | SCHEMA_REGISTRY_KAFKASTORE_TOPIC: a/b is not
+      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_LISTENERS=https://:1 | SCHEMA_REGISTRY_LISTENERS: HTTPS needs a key store
+      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC SCHEMA_REGISTRY_AUTHENTICATION_REALM=R | there is no JAAS section R
+      SCHEMA_REGISTRY_KAFKA_BROKERS=k:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BEARER | SCHEMA_REGISTRY_AUTHENTICATION_METHOD: this access control
       KAFKA_BROKER_ID=1 SCHEMA_REGISTRY_LISTENERS=http://:1 SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC | SCHEMA_REGISTRY_AUTHENTICATION_METHOD: this access control
       """)
   void errorNamesTheVariable(String settings, String expected) {

@@ -71,11 +71,15 @@ public record SchemaRegistryConfig(
    * @throws ConfigException naming the key that is invalid or unsafe
    */
   public static SchemaRegistryConfig of(BrokerConfig broker) {
-    Settings settings = broker.settings();
     Map<String, ListenerSecurity> listeners = new TreeMap<>(broker.listeners().security());
     listeners
         .keySet()
         .retainAll(broker.listeners().advertised().stream().map(Endpoint::name).toList());
+    return of(broker.settings(), listeners);
+  }
+
+  /** Takes the advertised listeners of the broker in this process, if there is one. */
+  static SchemaRegistryConfig of(Settings settings, Map<String, ListenerSecurity> listeners) {
     List<String> logins = loginListeners(settings.getString(LOGIN_LISTENER), listeners);
     boolean hasLogin = !logins.isEmpty();
     List<String> urls = urls(settings.getText(LISTENER));
@@ -87,7 +91,8 @@ public record SchemaRegistryConfig(
     if (tls != null && !tls.keys().isGiven()) {
       throw new ConfigException(
           LISTENER
-              + ": HTTPS needs a key store. Set ssl.keystore.location or listener.name.registry.ssl.keystore.location");
+              + ": HTTPS needs a key store. Set ssl.keystore.location"
+              + (listeners.isEmpty() ? "" : " or listener.name.registry.ssl.keystore.location"));
     }
     boolean hasCertificates =
         tls != null && tls.clientCertificates() != TlsSettings.ClientCertificates.NONE;

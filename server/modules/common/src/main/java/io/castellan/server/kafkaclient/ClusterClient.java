@@ -86,10 +86,20 @@ public final class ClusterClient implements AutoCloseable {
       KafkaClientSecurityConfig security,
       BrokerClientConfig config)
       throws IOException {
+    return open(transport, () -> servers, security, config);
+  }
+
+  /** Returns such a client for bootstrap servers that change. */
+  public static ClusterClient open(
+      NettyTransport transport,
+      Supplier<List<HostPort>> servers,
+      KafkaClientSecurityConfig security,
+      BrokerClientConfig config)
+      throws IOException {
     Codecs codecs = Codecs.interpreted();
     NettyTransport secured = transport.withSecurity(ClientSecurityInitializer.of(security, codecs));
     return new ClusterClient(
-        () -> servers,
+        servers,
         (address, id) -> new BlockingKafkaClient(secured, codecs, address, config).async(),
         new ConnectionDiagnosis(transport, security));
   }

@@ -55,7 +55,7 @@ final class EnvironmentVariables {
           "(KAFKA|ZOO|ZOOKEEPER)_(HOME|VERSION|DEBUG|.*OPTS|JMX_.+|TOOLS_LOG4J_.+|HEAP_SIZE"
               + "|DAEMON_USER|DAEMON_GROUP|BASE_DIR|CONF_DIR)|ZOO_(LOG_DIR|LOG_FILE|USER|HC_TIMEOUT)"
               + "|ZOOKEEPER_SASL_ENABLED|KAFKA_SKIP_KRAFT_STORAGE_INIT"
-              + "|SCHEMA_REGISTRY_(URL|HOST|HOME|VERSION|.*OPTS|JMX_.+|(TOOLS_)?LOG4J_.+|CUB_.+|ENV_.+|NAME)");
+              + "|SCHEMA_REGISTRY_(URL|HOST|HOME|VERSION|.*OPTS|JMX_.+|TOOLS_LOG4J_.+|LOG4J_(?!ROOT_LOGLEVEL$).+|CUB_.+|ENV_.+|NAME)");
 
   /**
    * Matches the *_FILE environment variables whose config value is the path itself. For any other

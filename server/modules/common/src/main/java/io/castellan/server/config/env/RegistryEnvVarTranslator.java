@@ -3,13 +3,16 @@ package io.castellan.server.config.env;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfluentRegistryKeys;
 import io.castellan.server.config.SchemaRegistryConfig;
+import io.castellan.server.config.StandaloneRegistryConfig;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** Reads the variables of Confluent's and Bitnami's registry images into the broker's keys. */
+/** Reads the variables of Confluent's and Bitnami's registry images. */
 final class RegistryEnvVarTranslator {
   static final String PREFIX = "SCHEMA_REGISTRY_";
 
@@ -22,26 +25,65 @@ final class RegistryEnvVarTranslator {
   /** Bitnami's names, one of which is misspelled, and the keys that they set. */
   private static final Map<String, String> BITNAMI =
       Map.of(
-          "avro.compatibily.level", "avro.compatibility.level",
-          "client.authentication", "ssl.client.authentication",
-          "advertised.hostname", "host.name");
+          "avro.compatibily.level",
+          "avro.compatibility.level",
+          "client.authentication",
+          "ssl.client.authentication",
+          "kafkastore.brokers",
+          "kafkastore.bootstrap.servers",
+          "advertised.hostname",
+          "host.name");
 
-  private RegistryEnvVarTranslator() {}
+  private final Map<String, String> keys = new HashMap<>();
+  private final Map<String, String> sources = new HashMap<>();
 
-  /** Refuses the variables of a registry alone: it would serve a new cluster's empty topic. */
-  static void requireBroker(EnvironmentVariables variables) {
-    List<String> store = variables.matching(STORE);
-    if (!store.isEmpty()) {
-      throw new ConfigException(
-          store.get(0)
-              + ": the schema registry runs in a broker, and not in a container of its own. Move the "
-              + PREFIX
-              + "* variables and the registry's port to the brokers, with "
-              + LISTENERS
-              + "=http://0.0.0.0:8081, and give them this container's name as a network alias");
+  private RegistryEnvVarTranslator(EnvironmentVariables variables, DockerVolumePathFinder volumes) {
+    for (String name : variables.unread(PREFIX)) {
+      String key =
+          EnvironmentVariables.toKey(name.substring(PREFIX.length()))
+              .replaceFirst("^kafka\\.", "kafkastore.");
+      key = BITNAMI.getOrDefault(key, key);
+      String value = variables.raw(name);
+      if (value != null) {
+        keys.put(
+            key,
+            key.endsWith(".password")
+                ? value
+                : PropertiesEscapes.resolve(key, EnvironmentVariables.unquoted(value.strip())));
+        sources.put(key, name);
+      } else if (key.endsWith("endpoint.identification.algorithm")) {
+        keys.put(key, ""); // An empty value turns host name verification off.
+      }
+    }
+    for (String store : List.of("keystore", "truststore")) {
+      Path mounted =
+          volumes.firstExisting("/opt/bitnami/schema-registry/certs/ssl." + store + ".jks");
+      if (mounted != null) {
+        keys.putIfAbsent("ssl." + store + ".location", mounted.toString());
+      }
     }
   }
 
+  /**
+   * Returns the config for a container without a broker, or null unless a variable names brokers.
+   */
+  static @Nullable StandaloneRegistryConfig standalone(
+      EnvironmentVariables variables,
+      DockerVolumePathFinder volumes,
+      Map<String, String> environment) {
+    if (variables.matching(STORE).isEmpty()) {
+      return null;
+    }
+    var read = new RegistryEnvVarTranslator(variables, volumes);
+    return StandaloneRegistryConfig.ofVariables(
+        read.keys,
+        environment,
+        key ->
+            read.sources.getOrDefault(key, PREFIX + key.toUpperCase(Locale.ROOT).replace('.', '_')),
+        variables::warn);
+  }
+
+  /** Adds the variables to a broker's keys. */
   static void translate(
       EnvironmentVariables variables,
       DockerVolumePathFinder volumes,
@@ -53,25 +95,11 @@ final class RegistryEnvVarTranslator {
         && variables.matching(STORE).isEmpty()) {
       return;
     }
-    Map<String, String> keys = new HashMap<>();
-    Map<String, String> sources = new HashMap<>();
-    for (String name : variables.matching(Pattern.compile(PREFIX + ".+"))) {
-      String key =
-          EnvironmentVariables.toKey(name.substring(PREFIX.length()))
-              .replaceFirst("^kafka\\.", "kafkastore.");
-      key = BITNAMI.getOrDefault(key, key);
-      String value = String.valueOf(variables.raw(name));
-      keys.put(
-          key, key.endsWith(".password") ? value : EnvironmentVariables.unquoted(value.strip()));
-      sources.put(key, name);
-    }
-    for (String store : List.of("keystore", "truststore")) {
-      Path mounted =
-          volumes.firstExisting("/opt/bitnami/schema-registry/certs/ssl." + store + ".jks");
-      if (mounted != null) {
-        keys.putIfAbsent("ssl." + store + ".location", mounted.toString());
-      }
-    }
+    new RegistryEnvVarTranslator(variables, volumes).addTo(broker, hasFile, variables);
+  }
+
+  private void addTo(
+      OriginTrackedProperties broker, boolean hasFile, EnvironmentVariables variables) {
     boolean namesListener = keys.containsKey("listeners") || keys.containsKey("port");
     if (namesListener
         && broker

@@ -2,6 +2,7 @@ package io.castellan.server.config.env;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.StandaloneRegistryConfig;
 import io.castellan.server.logging.LoggerLevelManager;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     null for a KRaft node
  * @param myId the id of the ZooKeeper server
  * @param broker the server.properties keys, or null if no broker runs
+ * @param registry null unless the schema registry is the only server
  * @param logLevels the levels to set, by logger
  * @param warnings log lines about the variables
  */
@@ -28,6 +30,7 @@ public record ServerConfigFromEnvVars(
     @Nullable OriginTrackedProperties zooKeeper,
     long myId,
     @Nullable OriginTrackedProperties broker,
+    @Nullable StandaloneRegistryConfig registry,
     EnvironmentDrivenServerSetup setup,
     Map<String, String> logLevels,
     List<String> warnings) {
@@ -38,6 +41,7 @@ public record ServerConfigFromEnvVars(
   private static final Pattern BROKER_PASSWORDS =
       Pattern.compile("KAFKA_(CLIENT|BROKER|INTER_BROKER|CONTROLLER|ZOOKEEPER)_PASSWORDS?");
 
+  private static final String REGISTRY_LEVEL = "SCHEMA_REGISTRY_LOG4J_ROOT_LOGLEVEL";
   private static final String CHROOT = "/castellan";
 
   /**
@@ -68,6 +72,7 @@ public record ServerConfigFromEnvVars(
     String hostName = environment.getOrDefault("HOSTNAME", "localhost");
     EnvironmentDrivenServerSetup setup = new EnvironmentDrivenServerSetup(systemProperties);
     Map<String, String> logLevels = logLevels(variables);
+    String registryLevel = variables.get(REGISTRY_LEVEL);
     BrokerEnvVarTranslator broker = new BrokerEnvVarTranslator(variables, volumes, overrides);
     ZooKeeperEnvVarTranslator zooKeeper = new ZooKeeperEnvVarTranslator(variables, volumes, setup);
 
@@ -78,7 +83,20 @@ public record ServerConfigFromEnvVars(
     boolean wantsZooKeeper = zooKeeper.selectedBy() != null;
     if (!wantsBroker && !wantsZooKeeper) {
       if (!variables.unread(RegistryEnvVarTranslator.PREFIX).isEmpty()) {
-        RegistryEnvVarTranslator.requireBroker(variables);
+        var registry = RegistryEnvVarTranslator.standalone(variables, volumes, environment);
+        if (registry != null) {
+          if (registryLevel != null) {
+            putLevel(
+                variables,
+                REGISTRY_LEVEL,
+                LoggerLevelManager.ROOT,
+                EnvironmentVariables.unquoted(registryLevel),
+                logLevels);
+          }
+          variables.ignore(Pattern.compile(".+"), "this process runs only the schema registry");
+          return new ServerConfigFromEnvVars(
+              null, 0, null, registry, setup, logLevels, variables.finish());
+        }
       }
       wantsBroker = variables.isSet("ALLOW_PLAINTEXT_LISTENER");
       wantsZooKeeper =
@@ -137,6 +155,7 @@ public record ServerConfigFromEnvVars(
         runsZooKeeper ? zooKeeper.config() : null,
         zooKeeper.myId(),
         runsBroker ? broker.config() : null,
+        null,
         setup,
         logLevels,
         variables.finish());

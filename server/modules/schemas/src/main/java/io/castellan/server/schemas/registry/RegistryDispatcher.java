@@ -60,10 +60,11 @@ final class RegistryDispatcher implements AutoCloseable {
       new BoundedWorkerPool("schema-registry-log", 1, MAX_WAITING);
   private final AtomicBoolean refreshing = new AtomicBoolean();
   private final SchemaStore store;
-  private final RegistryLogins logins;
+  private final RegistryAuthenticator logins;
   private final Clock clock;
 
-  RegistryDispatcher(RegistryApi api, SchemaStore store, RegistryLogins logins, Clock clock) {
+  RegistryDispatcher(
+      RegistryApi api, SchemaStore store, RegistryAuthenticator logins, Clock clock) {
     this.api = api;
     this.store = store;
     this.logins = logins;

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Checks HTTP credentials by running a SASL exchange with the mechanisms of Kafka's listeners, so
  * that exactly their users can log in. Thread-safe.
  */
-final class RegistryLogins {
+final class RegistryLogins implements RegistryAuthenticator {
   private static final Logger log = LoggerFactory.getLogger(RegistryLogins.class);
 
   /** SCRAM takes milliseconds on purpose, and a client sends its password with every request. */
@@ -60,12 +60,8 @@ final class RegistryLogins {
     this.clock = clock;
   }
 
-  /**
-   * Identifies a client, or returns null if that takes {@link #logIn}. Does not block.
-   *
-   * @param authorization the header, or empty
-   */
-  @Nullable RegistryUser tryIdentify(
+  @Override
+  public @Nullable RegistryUser tryIdentify(
       String authorization, @Nullable X500Principal certificate, InetAddress client) {
     if (!config.loginListeners().isEmpty() && !authorization.isBlank()) {
       String key = digest(authorization);
@@ -98,12 +94,8 @@ final class RegistryLogins {
     };
   }
 
-  /**
-   * Checks a password or a token. May block.
-   *
-   * @throws RegistryException if the credentials are missing or wrong
-   */
-  RegistryUser logIn(String authorization, InetAddress client) {
+  @Override
+  public RegistryUser logIn(String authorization, InetAddress client) {
     if (config.loginListeners().isEmpty() || authorization.isBlank()) {
       throw new RegistryException(
           RegistryException.UNAUTHENTICATED,

@@ -2,6 +2,7 @@ package io.castellan.server.schemas.registry;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.castellan.server.config.HostPort;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.http.BufferedHttpBody;
@@ -18,12 +19,16 @@ import io.castellan.server.schemas.registry.api.RegistryApi;
 import io.castellan.server.schemas.registry.api.RegistryResponse;
 import io.castellan.server.schemas.registry.core.RegistryException;
 import io.castellan.server.schemas.registry.core.RegistryState;
+import io.castellan.server.schemas.registry.store.LocalStoreCluster;
+import io.castellan.server.schemas.registry.store.RemoteStoreCluster;
 import io.castellan.server.schemas.registry.store.SchemaStore;
+import io.castellan.server.schemas.registry.store.StoreCluster;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +39,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -66,25 +72,81 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
   /** Creates a registry that does nothing until it has a listener. */
   public SchemaRegistry(
       SchemaRegistryConfig config, LocalBroker broker, StateBudget budget, Clock clock) {
+    this(
+        config,
+        new LocalStoreCluster(broker::cluster),
+        broker::clusterId,
+        new RegistryLogins(config, broker, clock),
+        budget,
+        clock);
+  }
+
+  /**
+   * Creates a registry for a process without a broker.
+   *
+   * @param users null if clients need no password
+   */
+  public SchemaRegistry(
+      SchemaRegistryConfig config,
+      RemoteStoreCluster cluster,
+      @Nullable PasswordFile users,
+      StateBudget budget,
+      Clock clock) {
+    this(config, cluster, cluster::clusterId, new StandaloneLogins(users), budget, clock);
+  }
+
+  private SchemaRegistry(
+      SchemaRegistryConfig config,
+      StoreCluster cluster,
+      Supplier<String> clusterId,
+      RegistryAuthenticator logins,
+      StateBudget budget,
+      Clock clock) {
     this.config = config;
     store =
         resources.add(
             new SchemaStore(
-                config.topic(), config.group(), config.policy(), broker::cluster, budget, clock));
+                config.topic(), config.group(), config.policy(), cluster, budget, clock));
     dispatcher =
         resources.add(
             new RegistryDispatcher(
-                new RegistryApi(broker::clusterId, config.group()),
-                store,
-                new RegistryLogins(config, broker, clock),
-                clock));
+                new RegistryApi(clusterId, config.group()), store, logins, clock));
+  }
+
+  /** Reads the whole topic, or throws why that is not possible now. */
+  public void load() throws IOException {
+    store.load();
+  }
+
+  /** Returns whether the topic is loaded, and has been readable lately. */
+  public boolean isCurrent() {
+    return store.isCurrent();
   }
 
   /**
-   * Opens a listener, and returns its address. The topic is loaded meanwhile, as its leader may be
-   * a broker that starts after this one. Requests wait for that.
+   * Opens the listeners, and returns their URLs. The topic is loaded meanwhile, as its leader may
+   * be a broker that starts after this one. Requests wait for that.
+   *
+   * @param key the config key to name in an error
    */
-  public InetSocketAddress listen(SchemaRegistryConfig.Listener listener) throws IOException {
+  public List<String> listen(String key) throws IOException {
+    List<String> urls = new ArrayList<>();
+    for (SchemaRegistryConfig.Listener listener : config.listeners()) {
+      InetSocketAddress bound;
+      try {
+        bound = bind(listener);
+      } catch (IOException e) {
+        throw new IOException(key + ": " + e.getMessage(), e);
+      }
+      String host =
+          bound.getAddress().isAnyLocalAddress() ? "localhost" : listener.address().getHostString();
+      urls.add(
+          (listener.tls() == null ? "http://" : "https://") + new HostPort(host, bound.getPort()));
+    }
+    return urls;
+  }
+
+  private InetSocketAddress bind(SchemaRegistryConfig.Listener listener) throws IOException {
     ListenerTlsMode tls =
         listener.tls() == null
             ? null

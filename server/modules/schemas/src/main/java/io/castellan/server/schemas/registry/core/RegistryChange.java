@@ -17,6 +17,10 @@ public record RegistryChange<T>(List<RegistryChange.Entry> records, boolean grow
   /** A record that every registry ignores. */
   public static final Entry NOOP = new Entry(new Key(Key.Type.NOOP, "", 0).bytes(), null);
 
+  /** Ignored too, but it has a value and a key of its own, so compaction keeps the latest. */
+  public static final Entry SEQUENCE =
+      new Entry(new Key(Key.Type.NOOP, "__castellan_sequence", 0).bytes(), new byte[] {'{', '}'});
+
   public static <T> RegistryChange<T> none(T result) {
     return new RegistryChange<>(List.of(), false, result);
   }

@@ -6,7 +6,6 @@ import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.logs.LogCluster;
 import io.castellan.server.schemas.registry.core.RegistryChange;
 import io.castellan.server.schemas.registry.core.RegistryException;
 import io.castellan.server.schemas.registry.core.RegistryState;
@@ -17,7 +16,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,16 +70,15 @@ public final class SchemaStore implements AutoCloseable {
    * Creates a store that has read nothing yet.
    *
    * @param group the group that other registries of this topic join
-   * @param brokers returns the view of this node's broker, or null while that is down
    */
   public SchemaStore(
       String topic,
       String group,
       SchemaRegistryConfig.Policy policy,
-      Supplier<@Nullable LogCluster> brokers,
+      StoreCluster cluster,
       StateBudget budget,
       Clock clock) {
-    this.topic = new SchemasTopic(topic, brokers);
+    this.topic = new SchemasTopic(topic, cluster);
     this.follower = new SchemasFollower(this.topic, policy, budget, clock);
     this.group = group;
     this.budget = budget;
@@ -109,6 +106,12 @@ public final class SchemaStore implements AutoCloseable {
   /** Returns the number of records that are unknown, unreadable or in conflict with another. */
   public long skippedRecords() {
     return follower.skippedRecords();
+  }
+
+  /** Reads the whole topic, or throws why that is not possible now. */
+  public void load() throws IOException {
+    sync();
+    refreshedMs = clock.monotonicMs();
   }
 
   /** Loads or follows the topic, so that the state is recent should the leader fail. */
@@ -149,7 +152,8 @@ public final class SchemaStore implements AutoCloseable {
     try {
       RegistryChange<?> change = new RegistryChange<>(snapshot.state().maxIdRecords(), false, true);
       checkWritable(change, false);
-      topic.append(snapshot.offset(), change.records(), "max-id".getBytes(UTF_8));
+      topic.append(
+          snapshot.offset(), snapshot.sequence(), change.records(), "max-id".getBytes(UTF_8));
     } catch (IOException | RegistryException e) {
       log.debug("Cannot store the highest id until a later refresh reason={}", e.getMessage());
     }
@@ -164,7 +168,8 @@ public final class SchemaStore implements AutoCloseable {
       RegistryChange<?> change = new RegistryChange<>(snapshot.state().repairs(), false, true);
       if (!change.records().isEmpty()) {
         checkWritable(change, false);
-        topic.append(snapshot.offset(), change.records(), "repair".getBytes(UTF_8));
+        topic.append(
+            snapshot.offset(), snapshot.sequence(), change.records(), "repair".getBytes(UTF_8));
       }
     } catch (IOException | RegistryException e) {
       repairAtMs = clock.monotonicMs() + REPAIR_RETRY_MS;
@@ -183,14 +188,19 @@ public final class SchemaStore implements AutoCloseable {
     byte[] writeId = UUID.randomUUID().toString().getBytes(UTF_8);
     follower.await(writeId);
     RegistryChange<T> sent = null;
+    long sentAtOffset = -1;
     boolean checked = false;
     boolean creates = false;
     String reason = "it is being loaded, or too many requests are waiting for it";
     for (int failures = 0; sent != null || clock.monotonicMs() < deadlineMs; ) {
       try {
         SchemasFollower.Snapshot snapshot = sync();
-        if (sent != null && follower.sawAwaitedWrite()) {
-          return sent.result();
+        if (sent != null && follower.awaitedOffset() >= 0) {
+          if (follower.awaitedOffset() == sentAtOffset) {
+            return sent.result();
+          }
+          reason = "another registry wrote to it at the same time. Stop that registry";
+          break;
         } else if (sent != null && clock.monotonicMs() >= deadlineMs) {
           break;
         }
@@ -210,10 +220,11 @@ public final class SchemaStore implements AutoCloseable {
         checked = true;
         if (snapshot.offset() == 0) {
           // A leader that knows no conditional appends accepts this offset from anyone.
-          topic.append(0, List.of(RegistryChange.NOOP), "start".getBytes(UTF_8));
+          topic.append(0, null, List.of(RegistryChange.NOOP), SchemasTopic.START);
         } else {
           sent = change;
-          topic.append(snapshot.offset(), change.records(), writeId);
+          sentAtOffset = snapshot.offset();
+          topic.append(sentAtOffset, snapshot.sequence(), change.records(), writeId);
         }
       } catch (IOException e) {
         reason = e.getMessage();

@@ -34,8 +34,10 @@ final class SchemasFollower implements AutoCloseable {
    * A state that has all records before an offset, and perhaps later ones.
    *
    * @param exists whether the topic does
+   * @param sequence as of that offset; null if no writer has begun one
    */
-  record Snapshot(RegistryState state, long offset, boolean exists) {}
+  record Snapshot(
+      RegistryState state, long offset, boolean exists, @Nullable WriteSequence sequence) {}
 
   private final SchemasTopic topic;
   private final Clock clock;
@@ -48,6 +50,7 @@ final class SchemasFollower implements AutoCloseable {
   private RegistryState state;
   private String topicId = "";
   private long position;
+  private @Nullable WriteSequence sequence;
   private long lastSync;
 
   /** The leader's epoch at the last sync, and that of the last batch that was applied. */
@@ -66,7 +69,7 @@ final class SchemasFollower implements AutoCloseable {
   private volatile @Nullable Long foreignWriteMs;
   private volatile long skippedRecords;
   private volatile byte[] awaitedWrite = {};
-  private volatile boolean sawAwaitedWrite;
+  private volatile long awaitedOffset = -1;
 
   SchemasFollower(
       SchemasTopic topic, SchemaRegistryConfig.Policy policy, StateBudget budget, Clock clock) {
@@ -100,11 +103,12 @@ final class SchemasFollower implements AutoCloseable {
   /** Starts to look out for the records of a write, whose response may get lost. */
   synchronized void await(byte[] writeId) {
     awaitedWrite = writeId;
-    sawAwaitedWrite = false;
+    awaitedOffset = -1;
   }
 
-  boolean sawAwaitedWrite() {
-    return sawAwaitedWrite;
+  /** Returns where that write begins, or -1 if it has not been read. */
+  long awaitedOffset() {
+    return awaitedOffset;
   }
 
   /** Like {@link #sync}, but returns false where that would fail or is likely to take long. */
@@ -173,7 +177,7 @@ final class SchemasFollower implements AutoCloseable {
           secret);
     }
     encrypted = secret != null;
-    Snapshot current = new Snapshot(state, position, !topicId.isEmpty());
+    Snapshot current = new Snapshot(state, position, !topicId.isEmpty(), sequence);
     snapshot = current;
     stalled = false;
     lastSync = number;
@@ -229,6 +233,7 @@ final class SchemasFollower implements AutoCloseable {
     state = new RegistryState(state.maxId(), policy);
     account.set(0);
     position = 0;
+    sequence = null;
     batchEpoch = -1;
     skippedRecords = 0;
   }
@@ -238,12 +243,16 @@ final class SchemasFollower implements AutoCloseable {
       for (Records batches = new Records().wrap(buffer); batches.next(); ) {
         batches.ensureValid();
         boolean legacy = batches.magic() < RecordBatch.MAGIC;
+        boolean sequenced = !legacy && batches.batch().producerId() == WriteSequence.PRODUCER_ID;
         if (legacy || !batches.batch().isControl()) {
           for (reader.open(batches); reader.next(); ) {
             if (reader.record().offset() >= position) {
-              apply(reader.record());
+              apply(reader.record(), sequenced);
             }
           }
+        }
+        if (sequenced) {
+          sequence = WriteSequence.after(batches.batch());
         }
         batchEpoch = legacy ? -1 : batches.batch().partitionLeaderEpoch();
         position = Math.max(position, batches.lastOffset() + 1);
@@ -254,17 +263,18 @@ final class SchemasFollower implements AutoCloseable {
     }
   }
 
-  private void apply(Record record) {
-    boolean foreign = true;
+  private void apply(Record record, boolean sequenced) {
+    boolean foreign = !sequenced;
     for (RecordHeader header : record.headers()) {
       if (header.key().equals(SchemasTopic.WRITER_HEADER)) {
         foreign = false;
-        if (Arrays.equals(header.value(), awaitedWrite)) {
-          sawAwaitedWrite = true;
+        if (awaitedOffset < 0 && Arrays.equals(header.value(), awaitedWrite)) {
+          awaitedOffset = record.offset();
         }
       }
     }
-    if (foreign && snapshot != null) {
+    // A release that ignores the sequence is no more excluded by it than another program is.
+    if ((foreign || (sequence != null && !sequenced)) && snapshot != null) {
       foreignWriteMs = clock.monotonicMs();
     }
     ByteBuf key = record.key();

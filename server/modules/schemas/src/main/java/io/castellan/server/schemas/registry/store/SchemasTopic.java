@@ -1,39 +1,41 @@
 package io.castellan.server.schemas.registry.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.DescribeConfigs;
-import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
+import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.server.kafkaclient.BrokerPool;
 import io.castellan.server.kafkaclient.ConditionalAppend;
+import io.castellan.server.kafkaclient.CopyAppend;
 import io.castellan.server.kafkaclient.KafkaCall;
-import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.TopicCalls.Fetched;
 import io.castellan.server.kafkaclient.TopicCalls.Found;
 import io.castellan.server.kafkaclient.TopicCalls.From;
 import io.castellan.server.kafkaclient.TopicCalls.Lookup;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.GroupCalls;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.logs.LogCluster;
 import io.castellan.server.schemas.registry.core.RegistryChange;
 import io.castellan.server.schemas.registry.core.RegistryException;
+import io.castellan.server.schemas.registry.store.StoreCluster.Traffic;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,8 +46,7 @@ final class SchemasTopic implements AutoCloseable {
   static final String WRITER_HEADER = "castellan.write";
 
   private static final Logger log = LoggerFactory.getLogger(SchemasTopic.class);
-  private static final String OFFSETS_TOPIC = "__consumer_offsets";
-  private static final int MAX_REPLICAS = 3;
+  static final byte[] START = "start".getBytes(UTF_8);
   private static final int LOOKUP_TIMEOUT_MS = 3_000;
   private static final int TIMEOUT_MS = 10_000;
   private static final int FETCH_BYTES = 1 << 20;
@@ -53,7 +54,9 @@ final class SchemasTopic implements AutoCloseable {
   /** A larger batch is compressed, so that it fits the default {@code max.message.bytes}. */
   private static final int MAX_PLAIN_BYTES = 512 << 10;
 
-  private static final byte TOPIC_RESOURCE = 2;
+  /** Keys that only Castellan's brokers describe: from release 0.4, and before it. */
+  private static final List<String> CASTELLAN_KEYS =
+      List.of(CopyAppend.VERSION_KEY, "castellan.connected.clients");
 
   /** A request got no response in time. */
   static final class Timeout extends IOException {
@@ -65,59 +68,38 @@ final class SchemasTopic implements AutoCloseable {
   }
 
   final String name;
-  private final Supplier<@Nullable LogCluster> brokers;
+  private final StoreCluster cluster;
 
-  /** Two connections, so that reads do not wait behind an append's replication. */
-  private final BrokerPool reads = new BrokerPool(this::connect);
-
-  private final BrokerPool writes = new BrokerPool(this::connect);
-
-  /**
-   * Creates a client that connects on first use.
-   *
-   * @param brokers returns the view of this node's broker, or null while that is down
-   */
-  SchemasTopic(String name, Supplier<@Nullable LogCluster> brokers) {
+  SchemasTopic(String name, StoreCluster cluster) {
     this.name = name;
-    this.brokers = brokers;
-  }
-
-  private LogCluster cluster() throws IOException {
-    LogCluster cluster = brokers.get();
-    if (cluster == null || cluster.liveBrokers().isEmpty()) {
-      throw new IOException("this node's broker has not joined its cluster");
-    }
-    return cluster;
+    this.cluster = cluster;
   }
 
   /** Returns the topic's id, or "" if it does not exist. */
   String id() throws IOException {
-    return cluster().topicId(name);
+    return cluster.topicId(name);
   }
 
   boolean exists(String otherTopic) throws IOException {
-    return !cluster().topicId(otherTopic).isEmpty();
+    return !cluster.topicId(otherTopic).isEmpty();
   }
 
-  /** Returns the log directories of this node's broker. */
+  /** Returns the log directories of this node's broker, if it has one. */
   List<Path> directories() throws IOException {
-    return cluster().directories();
+    return cluster.directories();
   }
 
   private int leader() throws IOException {
-    List<LogCluster.Placement> partitions = cluster().partitions(name);
-    if (partitions.isEmpty() || partitions.get(0).leader() < 0) {
+    List<Integer> leaders = cluster.leaders(name);
+    if (leaders.isEmpty() || leaders.get(0) < 0) {
       throw new IOException("its partition has no leader");
     }
-    return partitions.get(0).leader();
+    return leaders.get(0);
   }
 
-  /** Creates the topic with up to three replicas, unless it exists. */
+  /** Creates the topic, unless it exists. */
   void create() throws IOException {
-    LogCluster cluster = cluster();
-    long open =
-        cluster.liveBrokers().stream().filter(id -> !cluster.registration(id).cordoned()).count();
-    int replicas = (int) Math.min(MAX_REPLICAS, Math.max(1, open));
+    int replicas = cluster.replicationFactor();
     // The fsync keeps a power failure from freeing an id that records already carry.
     Map<String, String> config =
         Map.of(
@@ -125,7 +107,7 @@ final class SchemasTopic implements AutoCloseable {
             "flush.messages", "1",
             "min.insync.replicas", Integer.toString((replicas + 1) / 2),
             "unclean.leader.election.enable", "false");
-    if (await(cluster.createTopic(name, 1, replicas, config), TIMEOUT_MS)) {
+    if (await(cluster.create(name, replicas, config), TIMEOUT_MS)) {
       log.info("Created the schema registry's topic topic={} replicas={}", name, replicas);
     }
   }
@@ -146,7 +128,7 @@ final class SchemasTopic implements AutoCloseable {
     var call =
         TopicCalls.listOffset(new Lookup(name, 0, timestamp))
             .since(TopicCalls.MONOTONIC_OFFSETS_VERSION);
-    Found found = send(reads, leader(), call, LOOKUP_TIMEOUT_MS);
+    Found found = send(Traffic.READ, leader(), call, LOOKUP_TIMEOUT_MS);
     check(found.error().code());
     return found;
   }
@@ -160,7 +142,7 @@ final class SchemasTopic implements AutoCloseable {
         KafkaCall.of(
                 new OffsetForLeaderEpoch.Request(-1, topics), OffsetForLeaderEpoch.Response.class)
             .map(response -> response.topics().get(0).partitions().get(0));
-    var found = send(reads, leader(), call, LOOKUP_TIMEOUT_MS);
+    var found = send(Traffic.READ, leader(), call, LOOKUP_TIMEOUT_MS);
     check(found.errorCode());
     return found.endOffset();
   }
@@ -168,7 +150,7 @@ final class SchemasTopic implements AutoCloseable {
   /** Returns batches from an offset, or null if the log no longer has that offset. */
   @Nullable ByteBuf fetch(long offset) throws IOException {
     var call = TopicCalls.fetch(new From(name, 0, offset, FETCH_BYTES));
-    Fetched fetched = send(reads, leader(), call, TIMEOUT_MS);
+    Fetched fetched = send(Traffic.READ, leader(), call, TIMEOUT_MS);
     if (fetched.truncated()) {
       return null;
     }
@@ -177,65 +159,109 @@ final class SchemasTopic implements AutoCloseable {
   }
 
   /**
-   * Appends a batch if the log ends at an offset, and returns once it is committed.
+   * Tries to append a batch, unless the log has changed since it was read. The caller must read on
+   * to learn whether it did.
    *
+   * @param offset where the log ended
+   * @param sequence null if the log had none
    * @throws IOException if the batch was refused, or if that is not known
    * @throws RegistryException if another attempt would be refused too
    */
-  void append(long offset, List<RegistryChange.Entry> records, byte[] writeId) throws IOException {
-    ByteBuf batch = encode(records, writeId, Compression.NONE);
-    if (batch.readableBytes() > MAX_PLAIN_BYTES) {
-      batch = encode(records, writeId, Compression.GZIP);
-    }
-    var call = TopicCalls.produce(name, 0, ConditionalAppend.at(offset, batch), TIMEOUT_MS);
+  void append(
+      long offset,
+      @Nullable WriteSequence sequence,
+      List<RegistryChange.Entry> records,
+      byte[] writeId)
+      throws IOException {
     int leader = leader();
-    var response = send(writes, leader, call, TIMEOUT_MS);
+    boolean conditional = appendsConditionally(leader);
+    // Conditional appends do not continue the sequence until it has begun.
+    ByteBuf batch =
+        conditional || sequence != null
+            ? encode(records, writeId, sequence, conditional)
+            : encode(List.of(), START, WriteSequence.FIRST, false);
+    var response = produce(leader, conditional ? ConditionalAppend.at(offset, batch) : batch);
+    if (sequence != null && response.errorCode() == ErrorCode.UNKNOWN_PRODUCER_ID.code()) {
+      response = produce(leader, encode(List.of(), START, sequence.restarted(), false));
+    }
     switch (ErrorCode.forCode(response.errorCode())) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE ->
           throw new RegistryException(
               RegistryException.TOO_LARGE, "The schema exceeds max.message.bytes of topic " + name);
-      // Apache Kafka refuses a batch whose base offset is not 0.
       case INVALID_RECORD ->
           throw new RegistryException(
               RegistryException.STORE_FAILED,
-              "Broker %d, which leads topic %s, refused the write (%s). The leader must be a Castellan broker of this version or later"
+              "Broker %d, which leads topic %s, refused the write (%s)"
                   .formatted(leader, name, response.errorMessage()));
       case CLUSTER_AUTHORIZATION_FAILED ->
           throw new RegistryException(
               RegistryException.STORE_FAILED,
-              "The write needs ClusterAction. Add the brokers' own user to super.users");
+              conditional
+                  ? "The write needs ClusterAction. " + cluster.aclRemedy()
+                  : "Before Kafka 2.8, the registry's user needs IdempotentWrite on the cluster");
       case POLICY_VIOLATION ->
           throw new RegistryException(
               RegistryException.STORE_FAILED, String.valueOf(response.errorMessage()));
-      case OFFSET_OUT_OF_RANGE -> throw new IOException("other writes to it came first");
+      case OFFSET_OUT_OF_RANGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH ->
+          throw new IOException("other writes to it came first");
       default -> check(response.errorCode());
     }
   }
 
+  /** Asks each time, because another server may take a broker's place. */
+  private boolean appendsConditionally(int leader) throws IOException {
+    OptionalInt local = cluster.localBroker();
+    if (local.isEmpty() || local.getAsInt() == leader) {
+      return local.isPresent();
+    }
+    for (String key : CASTELLAN_KEYS) {
+      var call = ConfigCalls.describe(ConfigTarget.broker(leader), List.of(key));
+      if (send(Traffic.WRITE, leader, call, LOOKUP_TIMEOUT_MS).value(key).isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Produce.Response.PartitionProduceResponse produce(int leader, ByteBuf batch)
+      throws IOException {
+    return send(Traffic.WRITE, leader, TopicCalls.produce(name, 0, batch, TIMEOUT_MS), TIMEOUT_MS);
+  }
+
   private static ByteBuf encode(
-      List<RegistryChange.Entry> records, byte[] writeId, Compression compression) {
-    ByteBuf batch = Unpooled.buffer();
-    RecordBatchBuilder builder = new RecordBatchBuilder(batch).compression(compression);
+      List<RegistryChange.Entry> records,
+      byte[] writeId,
+      @Nullable WriteSequence sequence,
+      boolean conditional) {
     List<RecordHeader> headers = List.of(new RecordHeader(WRITER_HEADER, writeId));
     long nowMs = Clock.SYSTEM.wallClockMs();
-    records.forEach(record -> builder.append(nowMs, record.key(), record.value(), headers));
-    builder.finish();
-    return batch;
+    for (Compression compression = Compression.NONE; ; compression = Compression.GZIP) {
+      ByteBuf batch = Unpooled.buffer();
+      RecordBatchBuilder builder = new RecordBatchBuilder(batch).compression(compression);
+      if (sequence != null) {
+        builder.producer(WriteSequence.PRODUCER_ID, sequence.epoch(), sequence.next(), false);
+      }
+      records.forEach(record -> builder.append(nowMs, record.key(), record.value(), headers));
+      if (sequence != null) {
+        // Releases up to 0.4 ignore the sequence. A record without the header makes them stand
+        // back.
+        RegistryChange.Entry last = RegistryChange.SEQUENCE;
+        builder.append(nowMs, last.key(), last.value(), conditional ? headers : List.of());
+      }
+      builder.finish();
+      if (compression == Compression.GZIP || batch.readableBytes() <= MAX_PLAIN_BYTES) {
+        return batch;
+      }
+    }
   }
 
   /** Returns why the topic would lose schemas, or null. */
   @Nullable String problem() throws IOException {
-    var resource =
-        new DescribeConfigs.Request.Resource(TOPIC_RESOURCE, name, List.of("cleanup.policy"));
-    var call =
-        KafkaCall.of(
-                new DescribeConfigs.Request(List.of(resource), false, false),
-                DescribeConfigs.Response.class)
-            .map(response -> response.results().get(0));
-    var result = send(writes, leader(), call, LOOKUP_TIMEOUT_MS);
-    check(result.errorCode());
-    String policy = result.configs().get(0).value();
-    if (cluster().partitions(name).size() > 1) {
+    var call = ConfigCalls.describe(ConfigTarget.topic(name), List.of("cleanup.policy"));
+    var config = send(Traffic.WRITE, leader(), call, LOOKUP_TIMEOUT_MS);
+    check(config.error().code().code());
+    String policy = config.value("cleanup.policy").orElse("");
+    if (cluster.leaders(name).size() > 1) {
       return "Topic " + name + " has several partitions, but the registry needs exactly one";
     }
     return "compact".equals(policy)
@@ -248,20 +274,17 @@ final class SchemasTopic implements AutoCloseable {
    * Returns the host of a member of the group in which other registries elect a writer, or null.
    */
   @Nullable String memberOf(String group) throws IOException {
-    List<LogCluster.Placement> partitions = cluster().partitions(OFFSETS_TOPIC);
-    if (partitions.isEmpty()) {
-      return null; // FindCoordinator would create the offsets topic.
+    OptionalInt known = cluster.coordinator(group);
+    if (known.isEmpty()) {
+      return null;
     }
-    int coordinator = partitions.get(Math.abs(group.hashCode() % partitions.size())).leader();
+    int coordinator = known.getAsInt();
     if (coordinator < 0) {
       throw new IOException(
           "group " + group + ", which shows other registries, has no coordinator");
     }
-    var call =
-        KafkaCall.of(
-                new DescribeGroups.Request(List.of(group), false), DescribeGroups.Response.class)
-            .map(response -> response.groups().get(0));
-    var found = send(writes, coordinator, call, LOOKUP_TIMEOUT_MS);
+    var call = GroupCalls.describeClassic(List.of(group)).map(groups -> groups.get(0));
+    var found = send(Traffic.WRITE, coordinator, call, LOOKUP_TIMEOUT_MS);
     if (ErrorCode.forCode(found.errorCode()) != ErrorCode.GROUP_ID_NOT_FOUND) {
       check(found.errorCode());
     }
@@ -270,32 +293,25 @@ final class SchemasTopic implements AutoCloseable {
         : found.members().get(0).clientHost();
   }
 
-  private KafkaSender connect(int brokerId) {
-    try {
-      return cluster().client(brokerId, ConditionalAppend.LEGACY_CLIENT_ID);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** A failure closes the pool's connections, which may be those of a broker that has restarted. */
-  private static <T> T send(BrokerPool pool, int brokerId, KafkaCall<?, T> call, int timeoutMs)
+  private <T> T send(Traffic traffic, int brokerId, KafkaCall<?, T> call, int timeoutMs)
       throws IOException {
     try {
-      return await(pool.send(brokerId, call), timeoutMs);
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+      return await(cluster.send(brokerId, call, traffic), timeoutMs);
     } catch (IOException e) {
-      pool.close();
+      cluster.onFailure(traffic);
       throw e;
     }
   }
 
-  private static void check(short errorCode) throws IOException {
+  private void check(short errorCode) throws IOException {
+    check(errorCode, cluster);
+  }
+
+  static void check(short errorCode, StoreCluster cluster) throws IOException {
     ErrorCode error = ErrorCode.forCode(errorCode);
     if (error == ErrorCode.TOPIC_AUTHORIZATION_FAILED
         || error == ErrorCode.GROUP_AUTHORIZATION_FAILED) {
-      throw new IOException(error + ". Add the brokers' own user to super.users");
+      throw new IOException(error + ". " + cluster.aclRemedy());
     } else if (error != ErrorCode.NONE) {
       throw new IOException(error.toString());
     }
@@ -316,7 +332,6 @@ final class SchemasTopic implements AutoCloseable {
 
   @Override
   public void close() {
-    reads.close();
-    writes.close();
+    cluster.close();
   }
 }

@@ -1,6 +1,9 @@
 package io.castellan.server.schemas.registry.store;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
@@ -9,8 +12,11 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
 import io.castellan.kafka.protocol.message.Produce;
+import io.castellan.kafka.protocol.record.EntryReader;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafkaclient.ConditionalAppend;
@@ -19,15 +25,21 @@ import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.schemas.registry.core.RegistryChange;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of one broker that leads {@code _schemas} in memory, and fails as a test tells it to.
@@ -43,15 +55,89 @@ final class FakeLeader implements KafkaSender {
   boolean exists = true;
   boolean losesResponse;
   boolean isApache;
+  boolean delaysRequest;
+
+  /** As before Kafka 2.5. */
+  boolean refusesUnknownProducers;
+
+  private final List<ByteBuf> delayed = new ArrayList<>();
+
+  /** The last batches of the only producer. */
+  private final Deque<RecordBatch> produced = new ArrayDeque<>();
+
   private int epoch;
 
-  LogCluster cluster() {
+  /** Returns the view of a registry in another broker. */
+  StoreCluster local() {
+    return new LocalStoreCluster(this::cluster);
+  }
+
+  /** Returns the view of a standalone registry. */
+  StoreCluster remote() {
+    StoreCluster local = local();
+    return (StoreCluster)
+        Proxy.newProxyInstance(
+            StoreCluster.class.getClassLoader(),
+            new Class<?>[] {StoreCluster.class},
+            (proxy, method, arguments) ->
+                method.getName().equals("localBroker")
+                    ? OptionalInt.empty()
+                    : method.invoke(local, arguments));
+  }
+
+  /** A day passes, which no request outlasts. */
+  void forgetProducers() {
+    deliverDelayed();
+    produced.clear();
+  }
+
+  void deliverDelayed() {
+    // A request does not outlive its broker.
+    delayed.stream()
+        .filter(batch -> !isApache || !ConditionalAppend.isRequested(batch, null))
+        .forEach(this::store);
+    delayed.clear();
+  }
+
+  /** Drops the batches in which every key has a later record. */
+  void compact() {
+    Set<String> later = new HashSet<>();
+    for (int i = batches.size() - 1; i >= 0; i--) {
+      if (!later.addAll(
+          records(batches.get(i)).stream()
+              .map(record -> new String(record.key(), UTF_8))
+              .toList())) {
+        batches.remove(i);
+      }
+    }
+  }
+
+  static List<RegistryChange.Entry> records(ByteBuf batch) {
+    List<RegistryChange.Entry> entries = new ArrayList<>();
+    try (EntryReader reader = new EntryReader(1 << 20)) {
+      Records records = new Records().wrap(batch);
+      assertTrue(records.next());
+      for (reader.open(records); reader.next(); ) {
+        ByteBuf value = reader.record().value();
+        entries.add(
+            new RegistryChange.Entry(
+                ByteBufUtil.getBytes(reader.record().key()),
+                value == null ? null : ByteBufUtil.getBytes(value)));
+      }
+    } catch (InvalidRecordException e) {
+      throw new AssertionError(e);
+    }
+    return entries;
+  }
+
+  private LogCluster cluster() {
     return (LogCluster)
         Proxy.newProxyInstance(
             LogCluster.class.getClassLoader(),
             new Class<?>[] {LogCluster.class},
             (proxy, method, arguments) ->
                 switch (method.getName()) {
+                  case "brokerId" -> 2;
                   case "liveBrokers" -> Set.of(1);
                   case "topicId" -> exists && arguments[0].equals("_schemas") ? "id" : "";
                   case "registration" ->
@@ -151,11 +237,17 @@ final class FakeLeader implements KafkaSender {
           0,
           List.of());
     }
-    var policy =
+    var resource = ((DescribeConfigs.Request) request).resources().get(0);
+    String key = Objects.requireNonNull(resource.configurationKeys()).get(0);
+    String value = key.equals("cleanup.policy") ? "compact" : isApache ? null : "1";
+    var config =
         new DescribeConfigs.Response.ResourceResult(
-            "", "compact", false, false, (byte) 0, false, List.of(), (byte) 0, null);
+            key, value, false, false, (byte) 1, false, List.of(), (byte) 0, null);
     return new DescribeConfigs.Response(
-        0, List.of(new DescribeConfigs.Response.Result(ok, null, (byte) 0, "", List.of(policy))));
+        0,
+        List.of(
+            new DescribeConfigs.Response.Result(
+                ok, null, resource.resourceType(), resource.resourceName(), List.of(config))));
   }
 
   private Fetch.Response fetch(long offset) {
@@ -185,13 +277,56 @@ final class FakeLeader implements KafkaSender {
     Runnable hook = beforeAppend;
     beforeAppend = () -> {};
     hook.run();
-    boolean conditional = !isApache && ConditionalAppend.isRequested(batch, null);
-    if (header(batch).baseOffset() != (conditional ? end(epoch) : 0)) {
-      return conditional ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.INVALID_RECORD;
+    if (delaysRequest) {
+      delaysRequest = false;
+      delayed.add(batch);
+      return ErrorCode.REQUEST_TIMED_OUT;
     }
+    return store(batch);
+  }
+
+  private ErrorCode store(ByteBuf batch) {
+    RecordBatch header = header(batch);
+    if (ConditionalAppend.isRequested(batch, ConditionalAppend.LEGACY_CLIENT_ID)) {
+      assertFalse(isApache, "An Apache broker has received an extension");
+      if (header.baseOffset() != end(epoch)) {
+        return ErrorCode.OFFSET_OUT_OF_RANGE;
+      }
+    } else if (header.hasProducerId()) {
+      ErrorCode verdict = checkProducer(header);
+      if (verdict != null) {
+        return verdict;
+      }
+    }
+    if (header.hasProducerId()) {
+      produced.addFirst(header);
+    }
+    header.setBaseOffset(end(epoch));
     // The leader epoch follows the base offset and the length.
     batches.add(batch.setInt(Long.BYTES + Integer.BYTES, epoch));
     return ErrorCode.NONE;
+  }
+
+  /** Returns the response to a batch that is not appended, by the rules of KIP-98 and KIP-360. */
+  private @Nullable ErrorCode checkProducer(RecordBatch batch) {
+    RecordBatch last = produced.peekFirst();
+    if (last == null) {
+      return refusesUnknownProducers && batch.baseSequence() != 0
+          ? ErrorCode.UNKNOWN_PRODUCER_ID
+          : null;
+    } else if (batch.producerEpoch() < last.producerEpoch()) {
+      return ErrorCode.INVALID_PRODUCER_EPOCH;
+    } else if (produced.stream()
+        .limit(5)
+        .anyMatch(
+            each ->
+                each.producerEpoch() == batch.producerEpoch()
+                    && each.baseSequence() == batch.baseSequence()
+                    && each.lastSequence() == batch.lastSequence())) {
+      return ErrorCode.NONE;
+    }
+    int expected = batch.producerEpoch() == last.producerEpoch() ? last.lastSequence() + 1 : 0;
+    return batch.baseSequence() == expected ? null : ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
   }
 
   @Override

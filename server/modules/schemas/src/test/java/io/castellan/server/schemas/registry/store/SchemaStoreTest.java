@@ -1,7 +1,9 @@
 package io.castellan.server.schemas.registry.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,10 +17,21 @@ import io.castellan.server.schemas.registry.core.Modes;
 import io.castellan.server.schemas.registry.core.Proposal;
 import io.castellan.server.schemas.registry.core.RegistryChange;
 import io.castellan.server.schemas.registry.core.RegistryException;
+import io.castellan.server.schemas.registry.core.RegistryJson;
 import io.castellan.server.schemas.registry.core.RegistryState;
+import io.castellan.testing.Seeds;
+import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,9 +41,9 @@ class SchemaStoreTest {
   private final ManualClock clock = new ManualClock();
   private final StateBudget budget = new StateBudget(100_000);
   private final SchemaStore first =
-      new SchemaStore("_schemas", "group", Policy.DEFAULT, leader::cluster, budget, clock);
+      new SchemaStore("_schemas", "group", Policy.DEFAULT, leader.local(), budget, clock);
   private final SchemaStore second =
-      new SchemaStore("_schemas", "group", Policy.DEFAULT, leader::cluster, budget, clock);
+      new SchemaStore("_schemas", "group", Policy.DEFAULT, leader.local(), budget, clock);
 
   private <T> T run(SchemaStore store, Function<RegistryState, RegistryChange<T>> decide) {
     return store.run(decide, clock.monotonicMs());
@@ -84,7 +97,7 @@ class SchemaStoreTest {
     register(first, "A");
     register(first, "BB");
     leader.batches.clear();
-    new SchemaStore("_schemas", "group", Policy.DEFAULT, leader::cluster, budget, clock).refresh();
+    new SchemaStore("_schemas", "group", Policy.DEFAULT, leader.local(), budget, clock).refresh();
 
     leader.directories = List.of();
     assertEquals(3, register(second, "CCC"));
@@ -132,7 +145,7 @@ class SchemaStoreTest {
     leader.directories = List.of(directory);
     register(first, "A");
     SchemaStore mistyped =
-        new SchemaStore("_shemas", "group", Policy.DEFAULT, leader::cluster, budget, clock);
+        new SchemaStore("_shemas", "group", Policy.DEFAULT, leader.local(), budget, clock);
     assertRefused("schemas are in _schemas", () -> register(mistyped, "BB"));
   }
 
@@ -148,11 +161,108 @@ class SchemaStoreTest {
   }
 
   @Test
-  void leaderWithoutConditionalAppendsGetsNoSchema() {
+  void writerThatWasOvertakenOnApacheKafkaDecidesAgain() {
     leader.isApache = true;
+    writerThatWasOvertakenDecidesAgain();
+  }
 
-    assertRefused("must be a Castellan broker", () -> register(first, "A"));
-    assertEquals(List.of(), run(first, state -> RegistryChange.none(state.all())));
+  @Test
+  void writeThatAnotherRegistryOvertookOnApacheKafkaIsNotAcknowledged() {
+    leader.isApache = true;
+    register(first, "A");
+    leader.beforeAppend = leader::appendForeign;
+
+    assertRefused("at the same time", () -> register(first, "BB"));
+    assertRefused("in the last 30 seconds", () -> register(first, "CCC"));
+  }
+
+  /**
+   * No id or version is given twice or lost, and a reader that applies every record, as Confluent's
+   * does, finds exactly the acknowledged ones.
+   */
+  @Test
+  void randomHistoriesLeaveOnlyAcknowledgedSchemasInTheLog() {
+    for (int seed = 0; seed < Seeds.count(100); seed++) {
+      History history = new History(new Random(seed));
+      assertDoesNotThrow(history::play, "seed " + seed);
+      assertEquals(history.acknowledged, history.stored(), "seed " + seed);
+    }
+  }
+
+  /** Writers that overtake each other, on a leader that is now Apache's and now Castellan's. */
+  private final class History {
+    final Random random;
+    final FakeLeader broker = new FakeLeader();
+    final List<SchemaStore> idle = new ArrayList<>();
+    final Map<Integer, String> acknowledged = new TreeMap<>();
+    int names;
+
+    History(Random random) {
+      this.random = random;
+    }
+
+    void play() {
+      broker.refusesUnknownProducers = random.nextBoolean();
+      for (int step = 0; step < 20; step++) {
+        switch (random.nextInt(8)) {
+          case 0 -> broker.isApache = !broker.isApache;
+          case 1 -> broker.compact();
+          case 2 -> broker.forgetProducers();
+          case 3 -> idle.clear();
+          default -> write(0);
+        }
+      }
+    }
+
+    void write(int depth) {
+      SchemaStore store =
+          idle.size() > 1
+              ? idle.remove(random.nextInt(idle.size()))
+              : new SchemaStore(
+                  "_schemas",
+                  "group",
+                  new Policy("NONE", false, true, true),
+                  random.nextBoolean() ? broker.local() : broker.remote(),
+                  new StateBudget(1 << 20),
+                  clock);
+      // Up to seven, because a leader remembers the last five batches.
+      int rivals = depth > 1 ? 0 : random.nextInt(10) == 0 ? 7 : random.nextInt(2);
+      broker.beforeAppend = () -> IntStream.range(0, rivals).forEach(i -> write(depth + 1));
+      broker.losesResponse = random.nextInt(8) == 0;
+      broker.delaysRequest = random.nextInt(8) == 0;
+      String text = "{\"type\":\"fixed\",\"name\":\"N" + names++ + "\",\"size\":1}";
+      String subject = random.nextBoolean() ? "s" : ":.c" + random.nextInt(9) + ":s";
+      var version =
+          run(
+              store,
+              state ->
+                  new Proposal(state, subject, JsonMappers.object().put("schema", text), false)
+                      .register());
+      assertNull(acknowledged.put(version.id(), subject + version.number() + text));
+      if (random.nextBoolean()) {
+        broker.deliverDelayed();
+      }
+      idle.add(store);
+    }
+
+    Map<Integer, String> stored() {
+      Map<Integer, String> stored = new TreeMap<>();
+      Set<String> versions = new HashSet<>();
+      for (ByteBuf batch : broker.batches) {
+        for (RegistryChange.Entry record : FakeLeader.records(batch)) {
+          String type = RegistryJson.parse(record.key()).path("keytype").asText();
+          assertTrue(type.matches("SCHEMA|CONTEXT|NOOP"), type);
+          if (type.equals("SCHEMA")) {
+            ObjectNode value = RegistryJson.parse(Objects.requireNonNull(record.value()));
+            String version = value.path("subject").asText() + value.path("version").asInt();
+            assertTrue(versions.add(version), version);
+            assertNull(
+                stored.put(value.path("id").asInt(), version + value.path("schema").asText()));
+          }
+        }
+      }
+      return stored;
+    }
   }
 
   @Test
