@@ -13,13 +13,14 @@ groupadd --non-unique --gid 1000 zookeeper
 useradd --non-unique --uid 1000 --gid 1000 --home-dir /var/lib/zookeeper --no-create-home --shell /bin/bash zookeeper
 
 # Confluent's image has the tools in /usr/bin, without .sh.
-for script in "$home"/bin/{castellan,connect-*,kafka-*,zk*,zookeeper-*}; do
+for script in "$home"/bin/{castellan,connect-*,kafka-*,schema-registry-*,zk*,zookeeper-*}; do
   name=${script##*/}
   ln -sf "$script" "/usr/bin/$name"
   ln -sf "$script" "/usr/bin/${name%.sh}"
 done
 ln -sf "$home/docker/castellan-zookeeper" /usr/bin/zkServer.sh
 ln -s "$home/docker/castellan-entrypoint" "$home/docker/castellan-health" /usr/bin/
+ln -sf "$home"/docker/{cub,dub} /usr/local/bin/
 
 # Only bin is linked under /opt/bitnami, because the server takes a config file there for one that the user has mounted.
 mkdir -p /opt/bitnami/{kafka,zookeeper} /opt/bitnami/scripts/{kafka,zookeeper} /docker-entrypoint-initdb.d
@@ -27,7 +28,8 @@ ln -s "$home" /opt/zookeeper
 ln -s "$home/bin" /opt/bitnami/kafka/bin
 ln -s "$home/bin" /opt/bitnami/zookeeper/bin
 # Start scripts write to these directories. /opt/kafka is not a link, because the installation must stay read-only.
-install -d -o castellan -g root -m 775 /opt/kafka /opt/bitnami/kafka/config /etc/kafka /etc/kafka/{docker,secrets} /etc/confluent/docker
+install -d -o castellan -g root -m 775 /opt/kafka /opt/bitnami/kafka/config /etc/kafka /etc/kafka/{docker,secrets} /etc/confluent/docker \
+  /etc/schema-registry /etc/schema-registry/secrets
 ln -s "$home"/* /opt/kafka/
 
 for link in /etc/{kafka,confluent}/docker/{run,launch} /usr/bin/start-kafka.sh /opt/bitnami/scripts/{kafka,zookeeper}/run.sh /run.sh; do

@@ -24,6 +24,7 @@
         <exclude>bin/castellan</exclude>
         <exclude>bin/*.sh</exclude>
         <exclude>bin/rabbitmq*</exclude>
+        <exclude>bin/schema-registry-*</exclude>
         <exclude>config/docker/**</exclude>
         <exclude>config/helm/**</exclude>
         <exclude>libexec/castellan-tools.sh</exclude>
@@ -38,6 +39,7 @@
         <include>castellan</include>
         <include>*.sh</include>
         <include>rabbitmq*</include>
+        <include>schema-registry-*</include>
       </includes>
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>

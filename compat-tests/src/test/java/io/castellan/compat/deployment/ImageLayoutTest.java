@@ -217,6 +217,66 @@ class ImageLayoutTest {
     assertEquals("dataLogDir=/data/version-2\nmaxClientCnxns=7\n1000\n", output);
   }
 
+  /** A compose file's registry, which starts before its broker, and the checks of its clients. */
+  @Test
+  void registryRunsAloneAndCubWaitsForIt() throws IOException {
+    String output =
+        script(
+                "HTTP=%d\n".formatted(FreePorts.free())
+                    + """
+                    export no_proxy='*'
+                    cd /etc/schema-registry
+                    printf 'ann: secret,admin\\nbob: secret,guest\\n' >users
+                    echo 'R { org.eclipse.jetty.jaas.spi.PropertyFileLoginModule required file="/etc/schema-registry/users"; };' >jaas
+                    SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS=localhost:$PORT SCHEMA_REGISTRY_LISTENERS=http://127.0.0.1:$HTTP \
+                    SCHEMA_REGISTRY_AUTHENTICATION_METHOD=BASIC SCHEMA_REGISTRY_AUTHENTICATION_REALM=R SCHEMA_REGISTRY_AUTHENTICATION_ROLES=admin \
+                    SCHEMA_REGISTRY_OPTS=-Djava.security.auth.login.config=$PWD/jaas /etc/confluent/docker/run >log 2>&1 &
+                    registry=$!
+                    until castellan-health | grep -o 'waiting for its brokers'; do kill -0 $! || { cat log; exit 1; }; sleep 0.2; done
+                    dub wait 127.0.0.1 $HTTP 0; echo closed $?
+                    (
+                    """
+                    + KRAFT
+                    + """
+                    CASTELLAN_READY_FILE=/tmp/broker.$PORT castellan-entrypoint >/dev/null 2>&1 &
+                    )
+                    KAFKA_OPTS=-javaagent:/absent.jar KAFKA_HEAP_OPTS=-Xms9t JAVA_TOOL_OPTIONS=-Xms9t cub kafka-ready -b localhost:$PORT 1 120; echo kafka $?
+                    cub sr-ready 127.0.0.1 $HTTP 120 --username ann --password secret; echo registry $?
+                    cub sr-ready 127.0.0.1 $HTTP 0; echo anonymous $?
+                    cub sr-ready 127.0.0.1; echo usage $?
+                    cub listeners 'A://a:1,B://[::1]:2'
+                    dub wait 127.0.0.1 $HTTP 9 && dub path users readable && dub ensure-atleast-one UNSET PORT && ! dub ensure UNSET; echo dub $?
+                    for login in ann:wrong bob:secret ann:secret; do
+                      curl -s -o /dev/null -w '%{http_code}\\n' -u $login -d '{"schema":"\\"int\\""}' 127.0.0.1:$HTTP/subjects/a/versions
+                    done
+                    until castellan-health started >/dev/null; do sleep 0.2; done
+                    grep -o 'Server started, listening for requests' log
+                    kill $registry; wait $registry
+                    printf '%s\\n' listeners=http://127.0.0.1:$HTTP kafkastore.bootstrap.servers=localhost:$PORT >file
+                    LOG_DIR=$PWD schema-registry-start -daemon file && cub sr-ready 127.0.0.1 $HTTP 120 && curl -s 127.0.0.1:$HTTP/subjects
+                    schema-registry-stop && ! curl -s 127.0.0.1:$HTTP && dub wait localhost $PORT 9; echo " stopped $?"
+                    """)
+            .output();
+
+    assertEquals(
+        """
+        waiting for its brokers
+        closed 1
+        kafka 0
+        registry 0
+        anonymous 1
+        usage 2
+        A://0.0.0.0:1,B://0.0.0.0:2
+        dub 0
+        401
+        403
+        200
+        Server started, listening for requests
+        ["a"] stopped 0
+        """,
+        output);
+  }
+
   private void initScript(String name, String text) throws IOException {
     Files.setPosixFilePermissions(
         Files.writeString(directory.resolve("init").resolve(name), text),
