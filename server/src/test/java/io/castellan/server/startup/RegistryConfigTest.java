@@ -209,6 +209,7 @@ class RegistryConfigTest {
         files(
             "listeners=http://127.0.0.1:8081, kafkastore.bootstrap.servers=\"PLAINTEXT://k:1\"\t#\tbrokers kafkastore.topic='_s'"
                 + " metadata.encoder.secret=REPLACE_ME_WITH_HIGH_ENTROPY_STRING"
+                + " metadata.encoder.old.secret='REPLACE_ME_WITH_HIGH_ENTROPY_STRING'"
                 + " resource.extension.class=io.confluent.dekregistry.DekRegistryResourceExtension\t#\tkeys",
             "");
     assertEquals("_s", registry(ServerConfig.load(inBroker, Map.of(), Map.of())).topic());

@@ -35,7 +35,8 @@ public final class ConfluentRegistryKeys {
   private static final Pattern URL = Pattern.compile("(\\w+)://([^/]*:\\d+)/?");
 
   /** In the file that Confluent ships. Everyone knows it, so it protects nothing. */
-  private static final String SHIPPED_SECRET = "REPLACE_ME_WITH_HIGH_ENTROPY_STRING";
+  private static final String SHIPPED_SECRET =
+      "[\"']?REPLACE_ME_WITH_HIGH_ENTROPY_STRING[\"']?(\\s+#.*)?";
 
   /** Our key and Confluent's. Of two for one of ours the first wins, as it does there. */
   private static final List<Map.Entry<String, String>> RENAMED =
@@ -237,7 +238,7 @@ public final class ConfluentRegistryKeys {
     List<String> ignored = new ArrayList<>();
     unread.forEach(
         (key, value) -> {
-          if (key.startsWith("metadata.encoder.") && value.equals(SHIPPED_SECRET)) {
+          if (key.startsWith("metadata.encoder.") && value.matches(SHIPPED_SECRET)) {
             ignored.add(sourceOf.apply(key));
           } else if (key.startsWith("metadata.encoder.") && key.endsWith("secret")) {
             throw new ConfigException(
