@@ -187,6 +187,23 @@ class ArchitectureTest {
         forbid("the console is only a client", "server.console", "server.kafka"),
         forbid("the console is only a client", "server.console", "server.zk"),
         forbid("the console is only a client", "server.console", "server.amqp"),
+        new Rule(
+            "the operations and the commands are only clients",
+            noClasses()
+                .that(in("server.ops", "server.command"))
+                .should()
+                .dependOnClassesThat(in("server.kafka", "server.zk", "server.amqp")),
+            dependency("server.command", "server.kafka")),
+        new Rule(
+            "the operations know neither front end",
+            noClasses()
+                .that(in("server.ops"))
+                .should()
+                .dependOnClassesThat(
+                    in("server.console", "server.command", "server.cli")
+                        .or(resideInAnyPackage("picocli..", "gg.jte.."))),
+            "server.ops",
+            "picocli.CommandLine parser;"),
         forbid("the copier is only a client", "server.copy", "server.kafka"),
         forbid("the balancer is only a client", "server.balance", "server.kafka"),
         forbid("the registry is only a client of the broker", "server.schemas", "server.kafka"),
@@ -473,6 +490,21 @@ class ArchitectureTest {
                 .or(simpleName("RequestEncoder"))
                 .or(simpleName("ClassArchiveKafkaWorkload")),
             "new " + messages + "Produce.Request(null, (short) 0, 0, null)"),
+        // Two handlers and the forwarder pass on a part of a client's request.
+        onlyCreatedIn(
+            "kafkaclient builds the admin requests",
+            messages
+                + "(?!(ListOffsets|AlterPartition|DeleteShareGroupState)\\$)"
+                + "((Create|Delete|Describe|List|Alter|Incremental|Elect|Unregister)\\w+"
+                + "|\\w+(GroupDescribe|DelegationToken)|Offset(Commit|Fetch|Delete)"
+                + "|Metadata|FindCoordinator|UpdateFeatures)\\$Request",
+            in("server.kafkaclient")
+                .or(simpleName("DeleteRecordsHandler"))
+                .or(simpleName("AlterUserScramCredentialsHandler"))
+                .or(simpleName("ConfigForwarder"))
+                .or(simpleName("ClassArchiveKafkaWorkload"))
+                .or(simpleName("ClassArchiveGroupWorkload")),
+            "new " + messages + "DeleteGroups.Request(null)"),
         onlyUsedIn(
             "BlockingHttpClient is the HTTP client",
             "org\\.apache\\.hc\\..*|java\\.net\\.http\\..*|.*\\.Https?URLConnection",
@@ -515,7 +547,9 @@ class ArchitectureTest {
                 "server.amqp",
                 "server.amqpnode",
                 "server.console",
+                "server.command",
                 "server.copy.backup",
+                "server.ops",
                 "server.schemas"),
             "com.fasterxml.jackson.databind.JsonNode"),
         onlyCreatedIn(

@@ -8,11 +8,6 @@ import java.util.stream.Stream;
 
 /** The KRaft quorum as its leader describes it. All times are on the leader's clock. */
 public record QuorumView(DescribeQuorum.Response.Partition quorum) {
-  public static final DescribeQuorum.Request REQUEST =
-      new DescribeQuorum.Request(
-          List.of(
-              new DescribeQuorum.Request.Topic(
-                  "__cluster_metadata", List.of(new DescribeQuorum.Request.Partition(0)))));
 
   /** A voter that runs fetches twice a second, so it reaches the log's end within this time. */
   public static final long MAX_VOTER_LAG_MS = 2_000;

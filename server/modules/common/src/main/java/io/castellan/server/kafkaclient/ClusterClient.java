@@ -2,7 +2,6 @@ package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.HostPort;
@@ -30,9 +29,6 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterClient implements AutoCloseable {
   /** The {@code timeoutMs} of admin requests. Connections must wait longer for a response. */
   public static final int ADMIN_TIMEOUT_MS = 10_000;
-
-  /** The first Metadata version that can turn off the auto-creation of topics. */
-  private static final int METADATA_MIN_VERSION = 4;
 
   /** Creates connections. */
   public interface Connector {
@@ -118,8 +114,7 @@ public final class ClusterClient implements AutoCloseable {
 
   /** Returns the live brokers and the given topics, each of which may have an error code. */
   public Metadata.Response metadata(Collection<String> topics) {
-    return fetchMetadata(
-        topics.stream().map(name -> new Metadata.Request.Topic(Uuid.ZERO, name)).toList());
+    return fetchMetadata(topics);
   }
 
   /** Returns the ids of the live brokers, in ascending order. */
@@ -130,11 +125,8 @@ public final class ClusterClient implements AutoCloseable {
         .toList();
   }
 
-  private Metadata.Response fetchMetadata(@Nullable List<Metadata.Request.Topic> topics) {
-    Metadata.Response metadata =
-        sendToAnyBroker(
-            KafkaCall.of(new Metadata.Request(topics, false, false, false), Metadata.Response.class)
-                .since(METADATA_MIN_VERSION));
+  private Metadata.Response fetchMetadata(@Nullable Collection<String> topics) {
+    Metadata.Response metadata = sendToAnyBroker(MetadataCalls.topics(topics, false));
     Map<Integer, HostPort> live = new TreeMap<>();
     metadata.brokers().forEach(b -> live.put(b.nodeId(), new HostPort(b.host(), b.port())));
     if (!live.equals(brokers)) {

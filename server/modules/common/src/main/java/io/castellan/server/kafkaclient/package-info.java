@@ -8,8 +8,8 @@
  * read and write topics, and {@link io.castellan.server.kafkaclient.ClusterClient} finds the
  * brokers.
  *
- * <p>The client never retries. A request without a response may still have been executed, and only
- * the caller knows whether repeating it is safe.
+ * <p>The subpackage {@code admin} has the admin API. This package never retries. A request without
+ * a response may still have been executed, and only the caller knows whether repeating it is safe.
  */
 @NullMarked
 package io.castellan.server.kafkaclient;
