@@ -12,7 +12,7 @@ import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
-import io.castellan.server.kafkaclient.admin.TopicCreation;
+import io.castellan.server.kafkaclient.admin.TopicDraft;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -124,7 +124,7 @@ public final class TargetTopics {
 
   /** Sets up the topics that {@link #check} has accepted, and returns all refusals. */
   public Map<String, String> apply(Map<String, TopicSpec> wanted) throws InterruptedException {
-    List<TopicCreation> created = new ArrayList<>();
+    List<TopicDraft> created = new ArrayList<>();
     Map<String, List<ConfigEdit>> changes = new TreeMap<>();
     adopt(wanted);
     wanted.forEach(
@@ -187,7 +187,7 @@ public final class TargetTopics {
         problem -> report.notice("Topic " + name + " is copied without a setting: " + problem));
   }
 
-  private TopicCreation creation(String name, TopicSpec source) {
+  private TopicDraft creation(String name, TopicSpec source) {
     short replicas =
         options.replicas != null ? options.replicas : (short) Math.min(brokers, source.replicas());
     if (options.replicas == null && replicas < source.replicas()) {
@@ -198,7 +198,7 @@ public final class TargetTopics {
     }
     Map<String, String> config = new TreeMap<>(config(name, source, replicas));
     config.put(TopicConfig.COPY_KEY, source.origin());
-    return new TopicCreation(name, source.partitions(), replicas, config);
+    return new TopicDraft(name, source.partitions(), replicas, config);
   }
 
   private List<ConfigEdit> changes(String name, TopicSpec topic, Map<String, String> config) {
@@ -218,7 +218,7 @@ public final class TargetTopics {
     return changes;
   }
 
-  private void create(List<TopicCreation> topics, Map<String, TopicSpec> wanted) {
+  private void create(List<TopicDraft> topics, Map<String, TopicSpec> wanted) {
     var results =
         client.sendToController(TopicAdminCalls.create(topics, ClusterClient.ADMIN_TIMEOUT_MS));
     results.forEach(

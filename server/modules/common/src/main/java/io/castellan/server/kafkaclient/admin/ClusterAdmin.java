@@ -50,7 +50,7 @@ public final class ClusterAdmin {
     this.retryMs = retryMs;
   }
 
-  public void createTopic(TopicCreation topic) {
+  public void createTopic(TopicDraft topic) {
     var call = TopicAdminCalls.create(List.of(topic), ADMIN_TIMEOUT_MS).map(AdminError::first);
     AdminError error;
     try {
@@ -183,15 +183,15 @@ public final class ClusterAdmin {
   }
 
   /** Fills in a broker's defaults, which it does not apply itself before Kafka 2.4. */
-  private TopicCreation withDefaults(TopicCreation topic) {
+  private TopicDraft withDefaults(TopicDraft topic) {
     DescribedConfig broker =
         config(ConfigTarget.broker(cluster.metadata(List.of()).controllerId()));
     int partitions = broker.value(PARTITIONS_KEY).map(Integer::valueOf).orElse(topic.partitions());
     short replicas = broker.value(REPLICAS_KEY).map(Short::valueOf).orElse(topic.replicas());
-    return new TopicCreation(
+    return new TopicDraft(
         topic.name(),
-        topic.partitions() == TopicCreation.DEFAULT ? partitions : topic.partitions(),
-        topic.replicas() == TopicCreation.DEFAULT ? replicas : topic.replicas(),
+        topic.partitions() == TopicDraft.DEFAULT ? partitions : topic.partitions(),
+        topic.replicas() == TopicDraft.DEFAULT ? replicas : topic.replicas(),
         topic.config());
   }
 

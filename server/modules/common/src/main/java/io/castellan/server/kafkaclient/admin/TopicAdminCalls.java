@@ -24,12 +24,12 @@ public final class TopicAdminCalls {
   private TopicAdminCalls() {}
 
   public static KafkaCall<?, Map<String, AdminError>> create(
-      List<TopicCreation> topics, int timeoutMs) {
+      List<TopicDraft> topics, int timeoutMs) {
     var creatable = topics.stream().map(TopicAdminCalls::creatable).toList();
-    List<String> names = topics.stream().map(TopicCreation::name).toList();
+    List<String> names = topics.stream().map(TopicDraft::name).toList();
     return KafkaCall.of(
             new CreateTopics.Request(creatable, timeoutMs, false), CreateTopics.Response.class)
-        .since(topics.stream().anyMatch(TopicCreation::needsDefaults) ? DEFAULTS_VERSION : 0)
+        .since(topics.stream().anyMatch(TopicDraft::needsDefaults) ? DEFAULTS_VERSION : 0)
         .map(
             response ->
                 AdminError.byKey(
@@ -73,7 +73,7 @@ public final class TopicAdminCalls {
                     each -> AdminError.of(each.errorCode(), each.errorMessage())));
   }
 
-  private static CreatableTopic creatable(TopicCreation topic) {
+  private static CreatableTopic creatable(TopicDraft topic) {
     List<CreatableReplicaAssignment> assignments = new ArrayList<>();
     topic
         .assignments()

@@ -81,7 +81,7 @@ class ClusterAdminTest {
     script = (broker, request) -> new CreateTopics.Response(0, List.of());
     assertFails(
         ErrorCode.UNKNOWN_SERVER_ERROR,
-        () -> admin.createTopic(new TopicCreation("t", 1, (short) 1, Map.of())));
+        () -> admin.createTopic(new TopicDraft("t", 1, (short) 1, Map.of())));
   }
 
   @Test
@@ -129,7 +129,7 @@ class ClusterAdminTest {
             request instanceof CreateTopics.Request
                 ? new CreateTopics.Response(0, List.of(created))
                 : config;
-    admin.createTopic(new TopicCreation("t", 4, TopicCreation.DEFAULT, Map.of()));
+    admin.createTopic(new TopicDraft("t", 4, TopicDraft.DEFAULT, Map.of()));
     var sent = ((CreateTopics.Request) requests.get(1)).topics().get(0);
     assertEquals(4, sent.numPartitions());
     assertEquals(2, sent.replicationFactor());

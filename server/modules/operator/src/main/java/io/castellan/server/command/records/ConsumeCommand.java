@@ -10,11 +10,11 @@ import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.records.FieldEncoding;
 import io.castellan.server.ops.records.GroupBookmark;
 import io.castellan.server.ops.records.OffsetFinder;
+import io.castellan.server.ops.records.RangeReader;
 import io.castellan.server.ops.records.ReadBound;
 import io.castellan.server.ops.records.ReadRange;
 import io.castellan.server.ops.records.RecordFilter;
 import io.castellan.server.ops.records.TopicLeaders;
-import io.castellan.server.ops.records.TopicReader;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -173,9 +173,9 @@ public final class ConsumeCommand implements CommandAction {
     TopicLeaders leaders = options.leaders(call, servers.cluster(call), topics);
     GroupBookmark bookmark = group == null ? null : new GroupBookmark(leaders, group);
     ReadRange range = range(leaders, start, end, bookmark);
-    var reader = new TopicReader(leaders, range);
+    var reader = new RangeReader(leaders, range);
     var sink =
-        new TopicReader.Sink() {
+        new RangeReader.Sink() {
           private long printed;
           private boolean hinted;
 

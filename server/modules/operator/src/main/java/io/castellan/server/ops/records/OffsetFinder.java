@@ -108,7 +108,7 @@ public final class OffsetFinder {
       Map<PartitionId, Long> to,
       BiConsumer<PartitionId, Record> action)
       throws IOException, InterruptedException {
-    new TopicReader(leaders, new ReadRange(from, to, false, readCommitted))
+    new RangeReader(leaders, new ReadRange(from, to, false, readCommitted))
         .read(
             (id, record) -> {
               action.accept(id, record);

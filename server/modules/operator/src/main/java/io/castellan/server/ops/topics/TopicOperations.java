@@ -11,7 +11,7 @@ import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
-import io.castellan.server.kafkaclient.admin.TopicCreation;
+import io.castellan.server.kafkaclient.admin.TopicDraft;
 import io.castellan.server.ops.client.ChangeBarrier;
 import io.castellan.server.ops.client.ConfigUnits;
 import io.castellan.server.ops.client.KafkaClusterClient;
@@ -37,10 +37,10 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
       @Nullable Short replicas,
       Map<String, String> config) {
     var topic =
-        new TopicCreation(
+        new TopicDraft(
             name,
-            partitions == null ? TopicCreation.DEFAULT : partitions,
-            replicas == null ? TopicCreation.DEFAULT : replicas,
+            partitions == null ? TopicDraft.DEFAULT : partitions,
+            replicas == null ? TopicDraft.DEFAULT : replicas,
             withoutUnits(config));
     kafka.change(admin -> admin.createTopic(topic));
     awaitPartitions(name, Math.max(1, topic.partitions()));

@@ -33,7 +33,7 @@ import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.ScramCalls;
 import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
-import io.castellan.server.kafkaclient.admin.TopicCreation;
+import io.castellan.server.kafkaclient.admin.TopicDraft;
 import io.castellan.server.lane.Lane;
 import java.util.List;
 import java.util.Map;
@@ -184,8 +184,7 @@ final class BrokerStore implements MetadataStore {
         Map<Integer, List<Integer>> replicas,
         Map<String, String> config,
         Consumer<ErrorCode> done) {
-      var creation =
-          new TopicCreation(topic, partitions, (short) replicationFactor, replicas, config);
+      var creation = new TopicDraft(topic, partitions, (short) replicationFactor, replicas, config);
       var call = TopicAdminCalls.create(List.of(creation), BrokerChannels.TIMEOUT_MS);
       send(channels.forTopic(topic), call.map(AdminError::first), done);
     }

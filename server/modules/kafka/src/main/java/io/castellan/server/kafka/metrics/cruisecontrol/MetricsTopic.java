@@ -14,7 +14,7 @@ import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
-import io.castellan.server.kafkaclient.admin.TopicCreation;
+import io.castellan.server.kafkaclient.admin.TopicDraft;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ final class MetricsTopic implements AutoCloseable {
       throw new ClusterException(
           ErrorCode.INVALID_CONFIG, "Its min.insync.replicas exceeds its replication.factor.");
     }
-    var topic = new TopicCreation(name, wanted.partitions(), wanted.replicas(), configs);
+    var topic = new TopicDraft(name, wanted.partitions(), wanted.replicas(), configs);
     AdminError error =
         AdminError.first(
             cluster.sendToController(TopicAdminCalls.create(List.of(topic), TIMEOUT_MS / 2)));

@@ -12,7 +12,7 @@ import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.GroupCalls;
 import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
-import io.castellan.server.kafkaclient.admin.TopicCreation;
+import io.castellan.server.kafkaclient.admin.TopicDraft;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.schemas.registry.core.RegistryException;
 import io.castellan.server.zkclient.ZkBrokerFinder;
@@ -138,7 +138,7 @@ public final class RemoteStoreCluster implements StoreCluster {
       throws IOException {
     var request =
         TopicAdminCalls.create(
-            List.of(new TopicCreation(topic, 1, (short) replicas, keys)), TIMEOUT_MS);
+            List.of(new TopicDraft(topic, 1, (short) replicas, keys)), TIMEOUT_MS);
     return AdminError.first(call(() -> client.sendToController(request)));
   }
 

@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * @param assignments the brokers of each partition, or none to leave them to the controller
  */
-public record TopicCreation(
+public record TopicDraft(
     String name,
     int partitions,
     short replicas,
@@ -17,7 +17,7 @@ public record TopicCreation(
   /** The count that stands for the broker's default, and that goes with assignments. */
   public static final short DEFAULT = -1;
 
-  public TopicCreation(String name, int partitions, short replicas, Map<String, String> config) {
+  public TopicDraft(String name, int partitions, short replicas, Map<String, String> config) {
     this(name, partitions, replicas, Map.of(), config);
   }
 

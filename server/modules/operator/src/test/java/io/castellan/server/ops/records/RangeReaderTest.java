@@ -37,7 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Reads logs with the gaps of compaction and with all three formats, from a scripted broker. */
-class TopicReaderTest {
+class RangeReaderTest {
   private static final PartitionId ID = new PartitionId("t", 0);
 
   /** The entries by their last offset. */
@@ -121,7 +121,7 @@ class TopicReaderTest {
     try (var cluster =
         new ClusterClient(
             () -> List.of(new HostPort("scripted", 1)), (address, id) -> new Broker())) {
-      new TopicReader(
+      new RangeReader(
               new TopicLeaders(cluster, List.of("t"), timeoutMs, notice -> {}),
               new ReadRange(Map.of(ID, start), Map.of(ID, end), false, true))
           .read(

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: the sink gets each record of the range once, in the order of its partition, unless
  * {@link #hasLostRecords} or the read fails.
  */
-public final class TopicReader {
+public final class RangeReader {
   /** The largest batch, and the largest record after decompression. */
   private static final int MAX_BATCH_BYTES =
       (int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 5);
@@ -90,7 +90,7 @@ public final class TopicReader {
   private long retryAtMs;
   private boolean lostRecords;
 
-  public TopicReader(TopicLeaders leaders, ReadRange range) {
+  public RangeReader(TopicLeaders leaders, ReadRange range) {
     this.leaders = leaders;
     this.range = range;
     positions = new HashMap<>(range.starts());
@@ -193,7 +193,7 @@ public final class TopicReader {
           var call =
               sessions
                   .computeIfAbsent(broker, id -> new ConsumerFetchSession(range.readCommitted()))
-                  .next(places, maxBytes, FETCH_WAIT_MS, TopicReader::copy);
+                  .next(places, maxBytes, FETCH_WAIT_MS, RangeReader::copy);
           var request = new Request(broker, places, leaders.send(broker, call));
           var unused = request.response.whenComplete((response, error) -> answered.add(request));
         });
