@@ -76,8 +76,8 @@ final class ConnectionDiagnosis {
     }
     return switch (failure.kind()) {
       case AUTHENTICATION_FAILED ->
-          "%s Check the login in sasl.jaas.config, and that %s knows it for %s."
-              .formatted(e.getMessage(), address, security.mechanism());
+          "%s Check the login in sasl.jaas.config, and that %s knows it for %s (%s)."
+              .formatted(e.getMessage(), address, security.mechanism(), failure.getMessage());
       case UNSUPPORTED_VERSION ->
           failure.api() == ApiKey.METADATA
               ? notBroker(address, "probably a KRaft controller")

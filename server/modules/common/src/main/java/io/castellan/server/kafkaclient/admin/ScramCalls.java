@@ -24,7 +24,8 @@ public final class ScramCalls {
   private ScramCalls() {}
 
   public static KafkaCall<?, AdminResult<List<ScramUser>>> describe() {
-    var request = new DescribeUserScramCredentials.Request(null);
+    // Null also means all users, but Apache Kafka never responds to that if its ACLs deny it.
+    var request = new DescribeUserScramCredentials.Request(List.of());
     return KafkaCall.of(request, DescribeUserScramCredentials.Response.class)
         .map(
             response -> {
