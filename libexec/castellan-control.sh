@@ -92,7 +92,7 @@ stop() {
   [ ${#selected[@]} -eq 0 ] || stop_daemons "${selected[@]}"
   stale_pid_files | while IFS= read -r file; do rm -f "$file"; done
   if [ ${#selected[@]} -eq 0 ]; then
-    say "not running"
+    if [ -n "$active_service" ]; then say "nothing was stopped"; else say "not running"; fi
     [ "$command" = restart ] || report_other_servers
   else
     say "stopped"
@@ -116,7 +116,7 @@ status() {
     exit 4
   fi
   stale=$(stale_pid_files)
-  echo "castellan is not running${stale:+, but the pid file ${stale%%$'\n'*} exists}"
+  echo "castellan is not running${active_service:+ as a daemon, only as castellan.service}${stale:+, but the pid file ${stale%%$'\n'*} exists}"
   report_other_servers
   [ -z "$stale" ] || exit 1
   exit 3

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # The parts of bin/castellan share their variables.
-# Sourced by bin/castellan in the Debian package, where a command that names no server means castellan.service.
+# Sourced by bin/castellan in the Debian package, for a command that names no server. Those that examine a node mean castellan.service.
+# Those that run or stop one mean the samples, as in the archive, and leave the service to systemctl.
 
 package_root=${CASTELLAN_HOME%/usr/share/castellan} # Empty, unless the package was unpacked somewhere else.
 package_conf=$package_root/etc/castellan
@@ -46,41 +47,19 @@ as_service() {
   exec ${switch_user[@]+"${switch_user[@]}"} "$CASTELLAN_HOME/bin/castellan" "$1" "${service[@]}" "${@:2}"
 }
 
-# Whether the command is for a daemon that runs apart from the service, or from a user who can only run the samples.
-is_for_own_server() {
-  local pid
+# Returns only if the command is not meant for the service. Sets active_service if that is running.
+choose_service_or_samples() {
+  [ -d "$package_conf" ] || return 0
   case $command in
-    check | inspect | accept-loss) return 1 ;;
-    run | start)
-      # A unit whose CASTELLAN_ARGS name no files runs the samples too.
-      [[ ! -x $package_conf || -n ${CASTELLAN_PID_FILE:-}${STATE_DIRECTORY:-} ]] || return 1
-      say "using the samples in $CASTELLAN_HOME/config, and not the service's files in $package_conf"
-      return 0
+    check | inspect | accept-loss) as_service "$command" ${overrides[@]+"${overrides[@]}"} ${execute[@]+"${execute[@]}"} ;;
+    run | start) say "using the samples in $CASTELLAN_HOME/config. For the files in $package_conf, run: systemctl start castellan" ;;
+    *)
+      if [ -d "$package_root/run/systemd/system" ] && systemctl --quiet is-active castellan.service 2>/dev/null; then
+        active_service=yes
+        say "castellan.service is running, and this command does not apply to it. For the service, run: systemctl $command castellan"
+      elif [ "$command" = restart ]; then
+        say "this command does not apply to castellan.service. For the service, run: systemctl restart castellan"
+      fi
       ;;
   esac
-  [ -z "${CASTELLAN_PID_FILE:-}" ] || return 0
-  load daemons
-  find_servers
-  for pid in ${daemons[@]+"${daemons[@]}"}; do
-    read_server "$pid"
-    [[ $command == restart && $server_zoo_cfg$server_broker_cfg == "$package_conf"/* ]] || return 0
-    has_systemd=""
-  done
-  [[ ! -x $package_conf && $command != restart && -z $has_systemd ]]
-}
-
-# Returns only if the command is not meant for the service.
-act_on_service() {
-  local has_systemd=""
-  [ ! -d "$package_root/run/systemd/system" ] || has_systemd=yes
-  if [ ! -d "$package_conf" ] || is_for_own_server; then
-    return 0
-  elif [[ -z $has_systemd || ! $command =~ ^(start|stop|restart|status)$ ]]; then
-    as_service "$command" ${overrides[@]+"${overrides[@]}"} ${execute[@]+"${execute[@]}"}
-  fi
-  [ ${#overrides[@]} -eq 0 ] ||
-    wrong "castellan.service takes its options from CASTELLAN_ARGS in $package_root/etc/default/castellan. Set ${overrides[0]} there, or add --samples"
-  [[ $command != *start ]] || (as_service check) || exit
-  say "running systemctl $command castellan.service"
-  exec systemctl --no-pager "$command" castellan.service
 }

@@ -16,8 +16,44 @@ option_name() {
   name=$1 length=2
   case $1 in
     --override) name="--override ${2%%=*}" ;;
-    --amqp | --schema-registry | --from-env | --port-offset=*) length=1 ;;
+    --override=*) name=${1#*=} name="--override ${name%%=*}" length=1 ;;
+    --amqp | --schema-registry | --from-env | --*=*) length=1 ;;
   esac
+}
+
+# adopt_jvm_options WORD...: keeps what a script with Apache's name has made of variables and files that castellan start does not read.
+adopt_jvm_options() {
+  local own
+  find_java
+  find_build
+  own=" $(server_flags) -XX:+UseSerialGC -Xshare:auto "
+  until [[ $1 == -* ]]; do shift; done
+  until [[ $1 == -cp && $3 == io.castellan.server.main.* ]]; do
+    case $1 in
+      # The scripts split the user's options at white space, so such a word is their own.
+      *[[:space:]]* | -Dcastellan.daemon.* | -Dcastellan.archiver.* | -XX:SharedArchiveFile=*/classes-* | -XX:AOTCache=*/classes-*) ;;
+      -Dcastellan.version=* | -Dcastellan.readyFile=* | -Dcastellan.log.file=* | -Dcastellan.sample.dir=*) ;;
+      *) [[ $own == *" $1 "* ]] || adopted_options+=("$1") ;;
+    esac
+    shift
+  done
+  [[ $2 != *:* ]] || adopted_class_path=${2#*:}
+  kept+=", its JVM options"
+}
+
+# Puts the adopted options first, so that the variables of castellan start win.
+export_adopted_options() {
+  local word option_kind words flags=""
+  split_words "${JVMFLAGS:-} ${SERVER_JVMFLAGS:-} ${CASTELLAN_OPTS:-}"
+  for word in "${adopted_options[@]}"; do
+    classify_option "$word"
+    # An agent that is given twice runs twice.
+    [[ $option_kind == monitor && " ${words[*]:-} " == *" $word "* ]] || flags+="$word "
+  done
+  export JVMFLAGS=$flags${JVMFLAGS:-}
+  for word in KAFKA_OPTS KAFKA_HEAP_OPTS; do
+    [[ $changed == *" $word"* ]] || unset $word
+  done
 }
 
 # Sets restart_files and restart_options from the daemon's command line and from this one.
@@ -31,7 +67,16 @@ keep_options() {
   done
   set -- "${server_words[@]}"
   until [[ ${2:-} == run && ($1 == */castellan-server.jar || $1 == io.castellan.server.Castellan) ]]; do
-    shift || cannot_restart "another script has started it, with options of its own. Run castellan stop, and then that script"
+    case ${1:-} in
+      io.castellan.server.main.Kafka) set -- "$1" run --server-properties "${@:3}" ;;
+      io.castellan.server.main.QuorumPeerMain) set -- "$1" run --zoo-cfg "${@:3}" ;;
+      *)
+        shift || cannot_restart "its options are unknown. Run castellan stop, and then the script that has started it"
+        continue
+        ;;
+    esac
+    adopt_jvm_options "${server_words[@]}"
+    break
   done
   shift 2
   restart_files=() restart_options=()
@@ -67,8 +112,11 @@ keep_files() {
     restart_files=("--port-offset=$server_offset")
     [ -n "$server_zoo_cfg" ] || restart_files+=(--kraft)
   fi
-  [ "$directory" -ef "/proc/$pid/cwd" ] ||
-    cannot_restart "its working directory no longer exists: $directory. Run castellan stop, and castellan start with all its options"
+  [ ! "$directory" -ef "/proc/$pid/cwd" ] || return 0
+  # An upgrade may have replaced the directory, or a deployment tool may have started the daemon in a temporary one.
+  directory=${directory% (deleted)}
+  [ -d "$directory" ] || directory=$PWD
+  [ -z "$named" ] || use_given_files
 }
 
 # Sets variables to the assignments that complete this shell's environment.
@@ -109,6 +157,8 @@ as_daemon() (
     unset $daemons_own_variables
     export "${variables[@]}"
   fi
+  [ ${#adopted_options[@]} -eq 0 ] || export_adopted_options
+  [[ -z $adopted_class_path || $changed == *" CLASSPATH"* ]] || export CLASSPATH=$adopted_class_path
   exec "$@"
 )
 
@@ -123,7 +173,7 @@ select_for_restart() {
 }
 
 restart() {
-  local pid errors status directory=$PWD mask="" kept="" changed="" variables=()
+  local pid errors status directory=$PWD mask="" kept="" changed="" variables=() adopted_options=() adopted_class_path=""
   select_for_restart
   if [ -z "$pid" ]; then
     stop

@@ -6,18 +6,22 @@
 read_options() {
   zoo_cfg="" server_properties="" from_env="" kraft="" offset=0 samples="" all="" kind="" count="" node="" overrides=() execute=()
   local -r valued='^--(zoo-cfg|server-properties|rabbitmq-conf|schema-registry-properties|override|port-offset|cluster|ensemble|node)$'
-  local option value
+  local option value empty_file=""
   while [ $# -gt 0 ]; do
     option=$1 value=""
     if [[ $1 =~ $valued ]]; then
+      [ $# -gt 1 ] || wrong "$option requires a value. See castellan $command --help"
       shift
-      value=${1:-}
+      value=$1
     elif [[ ${1%%=*} =~ $valued ]]; then
       option=${1%%=*} value=${1#*=}
     fi
     case ${value:-$option} in -h | --help) exit_with_help "${help_pages[@]}" ;; esac
-    # An empty value, such as an unset variable, must not select the default files.
-    [[ -n $value || ! $option =~ $valued ]] || wrong "$option requires a value. See castellan $command --help"
+    case $option=$value in
+      --zoo-cfg= | --server-properties=) empty_file=$option ;;
+      --cluster= | --ensemble= | --node=) wrong "$option requires a value. See castellan $command --help" ;;
+      --rabbitmq-conf=) option=--amqp ;;
+    esac
     case $option in
       --zoo-cfg) zoo_cfg=$value ;;
       --server-properties) server_properties=$value ;;
@@ -41,6 +45,8 @@ read_options() {
   done
   # Empty unless the options name a server.
   named=$zoo_cfg$server_properties$from_env$kraft$samples$kind
+  # A script may leave one side's file empty, but an unset variable must not select the samples or another daemon.
+  [[ -z $empty_file || -n $named$all ]] || wrong "$empty_file is empty. Is a shell variable not set?"
 }
 
 reject_conflicts() {
@@ -171,7 +177,7 @@ run_cluster_main() {
 
 server_command() {
   local argument
-  properties=() help_pages=("$command" server-options)
+  active_service="" properties=() help_pages=("$command" server-options)
   if [[ $command == inspect || $command == accept-loss ]]; then
     help_pages=(inspect)
     for argument; do
@@ -187,9 +193,9 @@ server_command() {
   read_options "$@"
   reject_conflicts
   [ -z "$kind" ] || run_cluster
-  if [[ -z $named$all && $CASTELLAN_HOME == */usr/share/castellan ]]; then
+  if [[ -z $named && $CASTELLAN_HOME == */usr/share/castellan ]]; then
     load package
-    act_on_service
+    choose_service_or_samples
   fi
   choose_files
   case $command in

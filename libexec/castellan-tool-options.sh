@@ -83,11 +83,17 @@ drop_kafka_server_options() {
   fi
 }
 
-# Sets client_options, for castellan's own commands. CASTELLAN_OPTS is the server's variable, also while the server is stopped.
+# find_client_options COMMAND: sets client_options. CASTELLAN_OPTS is the server's variable, also while the server is stopped.
 find_client_options() {
   local word words option_kind
   client_options=""
   drop_server_options CASTELLAN_OPTS
+  case $1 in
+    mirror | backup | restore | import-rabbitmq) # These run for long, so they may have agents and a JMX port of their own.
+      client_options=${CASTELLAN_OPTS:-}
+      return
+      ;;
+  esac
   split_words "${CASTELLAN_OPTS:-}"
   for word in ${words[@]+"${words[@]}"}; do
     classify_option "$word"

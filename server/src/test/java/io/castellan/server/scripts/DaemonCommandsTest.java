@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -179,6 +180,71 @@ class DaemonCommandsTest {
   }
 
   @Test
+  void restartKeepsTheOptionsOfKafkasScript() throws Exception {
+    release.environment.putAll(Map.of("KAFKA_OPTS", "-Dlogin=secret", "JMX_PORT", "7"));
+    long pid =
+        release.startDaemon(
+            "kafka-server-start.sh", "-daemon", first, "--override=a=secret", "--override", "b=1");
+    release.environment.keySet().removeAll(List.of("KAFKA_OPTS", "JMX_PORT"));
+
+    String said =
+        release
+            .succeed("castellan", "restart", "--server-properties", first, "--override", "b=2")
+            .err();
+
+    String command = String.join(" ", release.arguments());
+    assertFalse(isRunning(pid));
+    assertTrue(command.endsWith(first + " --override a=secret --override b=2"), command);
+    assertTrue(
+        command.contains("-Dlogin=secret") && command.contains("jmxremote.port=7 "), command);
+    assertFalse(said.contains("secret") || said.contains("ignored"), said);
+  }
+
+  @Test
+  void restartKeepsTheOptionsOfZooKeepersScriptOnce() throws Exception {
+    write(
+        dir.resolve("java.env"),
+        "SERVER_JVMFLAGS=-Da=b\nexport JVMFLAGS=-agentlib:x\nCLASSPATH=/my.jar\n");
+    release.startDaemon("zkServer.sh", "start", first);
+
+    release.startDaemon("castellan", "restart", "--zoo-cfg", first);
+
+    for (String option :
+        List.of("-Da=b", "-agentlib:x", "-Xss", ":/my.jar", "daemon.pidFile", "readyFile")) {
+      assertEquals(
+          1, release.arguments().stream().filter(word -> word.contains(option)).count(), option);
+    }
+  }
+
+  @Test
+  void restartOutlivesTheDaemonsWorkingDirectory() throws Exception {
+    Path work = Files.createDirectory(dir.resolve("work"));
+    release.startDaemon(
+        "/usr/bin/env",
+        "-C",
+        work.toString(),
+        release.home + "/bin/castellan",
+        "start",
+        "--zoo-cfg",
+        first);
+    Files.delete(work);
+
+    release.startDaemon("castellan", "restart", "--zoo-cfg", first);
+
+    assertEquals(Path.of("").toRealPath(), release.workingDirectory());
+  }
+
+  @Test
+  void emptyFileLeavesOutOneSideButSelectsNoDaemon() throws Exception {
+    long pid =
+        release.startDaemon("castellan", "start", "--zoo-cfg", "", "--server-properties", first);
+
+    assertFalse(release.arguments().contains("--zoo-cfg"));
+    assertEquals(2, release.run("castellan", "stop", "--zoo-cfg", "").exitCode());
+    assertTrue(isRunning(pid));
+  }
+
+  @Test
   void restartByPidFileKeepsTheDaemonsFiles() throws Exception {
     release.environment.put("CASTELLAN_PID_FILE", dir + "/my.pid");
     release.startDaemon("castellan", "start", "--zoo-cfg", first);
@@ -194,7 +260,6 @@ class DaemonCommandsTest {
     long pid = release.startDaemon("castellan", "start");
     long zooKeeper = release.startDaemon("zkServer.sh", "start", first);
 
-    assertRefused("another script", "castellan", "restart", "--zoo-cfg", first);
     release.reject("-XX:+Typo");
     release.environment.put("CASTELLAN_OPTS", "-XX:+Typo");
     assertRefused("rejected -XX:+Typo", "castellan", "restart");

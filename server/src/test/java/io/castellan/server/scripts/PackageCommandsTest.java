@@ -31,7 +31,7 @@ class PackageCommandsTest {
     Files.createDirectories(root.resolve("var/lib/castellan"));
     Files.createDirectories(root.resolve("run/systemd/system"));
     assertTrue(
-        write(root.resolve("bin/systemctl"), "#!/bin/sh\necho \"$*\"\n")
+        write(root.resolve("bin/systemctl"), "#!/bin/sh\necho \"$*\" >>\"$0.calls\"\n")
             .toFile()
             .setExecutable(true));
     release.environment.put("PATH", root + "/bin:" + System.getenv("PATH"));
@@ -45,7 +45,7 @@ class PackageCommandsTest {
 
   @Test
   void commandsUseAndNameTheServicesFiles() throws Exception {
-    for (String command : List.of("check", "run", "inspect")) {
+    for (String command : List.of("check", "inspect")) {
       String said = release.succeed("castellan", command).err();
 
       assertTrue(said.contains(root + "/etc/castellan/zoo.cfg and " + properties), said);
@@ -77,37 +77,29 @@ class PackageCommandsTest {
   }
 
   @Test
-  void systemdRestartsTheServiceOnlyIfItsFilesAreValid() throws Exception {
-    assertEquals(
-        "--no-pager restart castellan.service\n", release.succeed("castellan", "restart").out());
-    assertEquals(2, release.run("castellan", "restart", "--amqp").exitCode());
+  void daemonCommandsRunTheSamplesBesideTheService() throws Exception {
+    String sample = release.home + "/config/server.properties";
+    assertTrue(release.succeed("castellan", "run").err().contains("using the samples"));
+    assertTrue(release.arguments().contains(sample));
 
-    release.reject("check");
-    ScriptResult refused = release.run("castellan", "restart");
-
-    assertEquals(2, refused.exitCode());
-    assertEquals("", refused.out());
-  }
-
-  @Test
-  void runningDaemonIsMeantBeforeTheService() throws Exception {
-    release.startDaemon("castellan", "start", "--samples");
+    release.startDaemon("castellan", "start", "--amqp");
     long pid = release.startDaemon("castellan", "restart");
+    assertTrue(release.arguments().containsAll(List.of(sample, "--amqp")));
+    release.succeed("castellan", "stop");
 
-    assertTrue(release.arguments().contains(release.home + "/config/server.properties"));
-    assertEquals("", release.succeed("castellan", "stop").out());
     assertFalse(isRunning(pid));
   }
 
   @Test
-  void withoutSystemdTheServicesFilesRunAsADaemon() throws Exception {
-    Files.delete(root.resolve("run/systemd/system"));
+  void stopAndStatusNameTheRunningServiceAndLeaveItAlone() throws Exception {
+    String said = release.succeed("castellan", "stop").err();
+    ScriptResult status = release.run("castellan", "status");
 
-    long first = release.startDaemon("castellan", "start");
-    long second = release.startDaemon("castellan", "restart");
-    release.succeed("castellan", "stop");
-
-    assertTrue(release.arguments().contains(properties.toString()));
-    assertFalse(isRunning(first) || isRunning(second));
+    assertTrue(said.endsWith("systemctl stop castellan\ncastellan: nothing was stopped\n"), said);
+    assertEquals(3, status.exitCode());
+    assertEquals("castellan is not running as a daemon, only as castellan.service\n", status.out());
+    assertEquals(
+        "--quiet is-active castellan.service\n".repeat(2),
+        Files.readString(root.resolve("bin/systemctl.calls")));
   }
 }

@@ -85,6 +85,15 @@ class ToolJvmOptionsTest {
   }
 
   @Test
+  void longRunningCommandsKeepTheirOwnAgentsAndPorts() throws Exception {
+    release.environment.put("CASTELLAN_OPTS", SERVER_OPTIONS);
+
+    for (String command : List.of("mirror", "backup", "import-rabbitmq")) {
+      assertEquals(SERVER_OPTIONS, serverOptionsOf("castellan " + command), command);
+    }
+  }
+
+  @Test
   void optionsThatAreMeantForAToolReachIt() throws Exception {
     release.environment.put("CASTELLAN_OPTS", SERVER_OPTIONS);
     release.startDaemon("castellan", "start");
