@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.sun.net.httpserver.HttpServer;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.SelfSignedKeyStore;
@@ -17,8 +16,6 @@ import io.castellan.testing.FullMatrix;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -62,18 +59,11 @@ class ConnectionErrorsTest {
                 "admin.serverAddress=127.0.0.1",
                 "admin.serverPort=" + admin));
     Node node = Node.start(ZooCfg.load(config, Map.of()), null);
-    // This one waits for the end of the line.
-    var patient = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    patient.setExecutor(task -> new Thread(task).start());
-    patient.start();
     try (node) {
       assertAll(
           says(client, "", "is a ZooKeeper server"),
           says(client, "--tls", "is a ZooKeeper server"),
-          says(admin, "", "is an HTTP server"),
-          says(patient.getAddress().getPort(), "", "is an HTTP server"));
-    } finally {
-      patient.stop(0);
+          says(admin, "", "is an HTTP server"));
     }
   }
 

@@ -40,7 +40,9 @@ public final class BrokerException extends IOException {
 
   /** Returns whether the connection could not be opened or the request has timed out. */
   boolean isSilence() {
-    return getMessage().contains(UNREACHABLE) || getMessage().contains(TIMED_OUT);
+    return getMessage().contains(UNREACHABLE)
+        || getMessage().contains(TIMED_OUT)
+        || getMessage().contains("handshake timed out");
   }
 
   public Kind kind() {

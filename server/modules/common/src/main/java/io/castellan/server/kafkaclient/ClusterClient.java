@@ -293,8 +293,13 @@ public final class ClusterClient implements AutoCloseable {
                         : e));
   }
 
-  /** Points a tool's user to an advertised address that has never worked, although another has. */
+  /** Points a tool's user to an address that has never worked. */
   private String advice(BrokerException failure, HostPort address) {
+    if (diagnosis != null
+        && responders.isEmpty()
+        && failure.getMessage().contains(BrokerException.TIMED_OUT + ApiKey.API_VERSIONS)) {
+      return " Check that this is a broker's port, and that the broker has finished starting.";
+    }
     boolean suspect =
         diagnosis != null
             && !responders.contains(address)

@@ -15,21 +15,16 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out why a tool's first request has failed. A broker just closes a connection that has the
  * wrong security protocol, so this asks the same port again in other ways. It only advises: no
- * request or login is ever sent with other security than the user's. Thread-safe.
+ * request or login is ever sent with other security than the user's. A silent port is left alone: a
+ * busy or starting broker would later log the probes as invalid requests. Thread-safe.
  */
 final class ConnectionDiagnosis {
-  /** An HTTP server may wait for the end of a line until the request times out. */
-  private static final int SILENCE_MS = 3_000;
-
   private static final String HTTP_REQUEST = "OPTIONS / HTTP/1.0\r\n\r\n";
   private static final String WHERE = " in a profile or client properties file.";
 
@@ -44,28 +39,15 @@ final class ConnectionDiagnosis {
   /** Like {@link ClusterClient#await}, but a failure names its likely cause. */
   <T> T await(CompletableFuture<T> result, HostPort address) {
     try {
-      if (isSilent(result)
-          && probe(address, security.tls()).ask(HTTP_REQUEST).startsWith("HTTP/")) {
-        throw ClusterException.unavailable(notBroker(address, "an HTTP server"));
-      }
-      try {
-        return ClusterClient.await(result);
-      } catch (ClusterException e) {
-        String cause = explain(e, address);
-        throw cause == null ? e : new ClusterException(e.error(), cause);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
       return ClusterClient.await(result);
-    }
-  }
-
-  private static boolean isSilent(CompletableFuture<?> result) throws InterruptedException {
-    try {
-      result.get(SILENCE_MS, TimeUnit.MILLISECONDS);
-      return false;
-    } catch (ExecutionException | TimeoutException e) {
-      return !result.isDone();
+    } catch (ClusterException e) {
+      String cause = null;
+      try {
+        cause = explain(e, address);
+      } catch (InterruptedException interrupted) {
+        Thread.currentThread().interrupt();
+      }
+      throw cause == null ? e : new ClusterException(e.error(), cause);
     }
   }
 
@@ -94,7 +76,7 @@ final class ConnectionDiagnosis {
     SaslHandshake.Response sasl = same.handshake();
     if (sasl != null) {
       return saslMismatch(address, sasl);
-    } else if (!same.hasConnected()) {
+    } else if (!same.hasConnected() || same.hasTimedOut()) {
       return null;
     } else if (tls != null && speaksTls(same)) {
       return tlsMismatch(address, tls, same);

@@ -30,11 +30,12 @@ import org.jspecify.annotations.Nullable;
 final class ListenerProbe {
   private static final int TIMEOUT_MS = 5_000;
   private static final BrokerClientConfig CLIENT =
-      new BrokerClientConfig("castellan-probe", TIMEOUT_MS, TIMEOUT_MS, 1 << 20);
+      new BrokerClientConfig("castellan-probe", TIMEOUT_MS, 2 * TIMEOUT_MS, 1 << 20);
 
   private final NettyTransport transport;
   private final @Nullable TlsContext tls;
   private final HostPort address;
+  private boolean timedOut;
   private volatile boolean connected;
   private volatile boolean encrypted;
   private volatile @Nullable Throwable tlsFailure;
@@ -120,6 +121,10 @@ final class ListenerProbe {
     }
   }
 
+  boolean hasTimedOut() {
+    return timedOut;
+  }
+
   boolean hasConnected() {
     return connected;
   }
@@ -173,10 +178,11 @@ final class ListenerProbe {
             });
   }
 
-  private static <T> @Nullable T await(CompletableFuture<T> result) throws InterruptedException {
+  private <T> @Nullable T await(CompletableFuture<T> result) throws InterruptedException {
     try {
       return result.get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
+      timedOut |= e instanceof TimeoutException;
       return null;
     }
   }
