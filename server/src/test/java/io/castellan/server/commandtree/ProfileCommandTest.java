@@ -2,15 +2,19 @@ package io.castellan.server.commandtree;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.config.HttpUrl;
 import io.castellan.server.console.ConsoleOptions;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Map;
@@ -144,6 +148,30 @@ class ProfileCommandTest {
     }
     assertFalse(ConsoleOptions.parse(List.of("--bootstrap-server=other"), call).requiresLogin());
     assertNull(ConsoleOptions.parse(List.of("--cluster=a=" + file("prod")), call).kafka());
+  }
+
+  @Test
+  void consoleTakesAProfilesRegistryWithoutItsLogin() throws Exception {
+    run(
+        0,
+        "create prod --bootstrap-server p --user u --password-stdin --schema-registry https://r:1,https://s:1 --http-login --use");
+    Files.writeString(
+        file("prod"),
+        "schema.registry.ssl.truststore.location=ca.p12\n",
+        StandardOpenOption.APPEND);
+    var call = new Invocation(Terminal.silent(), Map.of("HOME", home.toString()));
+
+    ConsoleConfig own = ConsoleOptions.parse(List.of(), call);
+    assertEquals(HttpUrl.of(URI.create("https://r:1")), own.registryUrl());
+    assertTrue(own.forwardsLoginToRegistry());
+    assertNotNull(own.registryTls());
+
+    ConsoleConfig other = ConsoleOptions.parse(List.of("--schema-registry=https://other"), call);
+    assertFalse(other.forwardsLoginToRegistry());
+    assertNull(other.registryTls());
+
+    Files.writeString(file("prod"), "basic.auth.user.info=key:other\n", StandardOpenOption.APPEND);
+    assertFalse(ConsoleOptions.parse(List.of(), call).forwardsLoginToRegistry());
   }
 
   private Path file(String name) {

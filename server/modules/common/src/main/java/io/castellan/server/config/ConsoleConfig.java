@@ -4,6 +4,7 @@ import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -396,6 +397,30 @@ public record ConsoleConfig(
   /** Returns the address of a schema registry in another process, or null. */
   public @Nullable HttpUrl registryUrl() {
     return url(REGISTRY_URL, "http://registry:8081");
+  }
+
+  /**
+   * Reads the client file's {@code schema.registry.ssl.*} keys. Returns null if there are none, or
+   * if they are for another registry.
+   */
+  public @Nullable TlsSettings registryTls() {
+    HttpUrl url = registryUrl();
+    String file = settings.getString(COMMAND_CONFIG);
+    if (url == null || !url.secure() || file == null || !Files.isRegularFile(Path.of(file))) {
+      return null;
+    }
+    Map<String, String> client = KafkaClientSecurityConfig.entries(Path.of(file));
+    Map<String, String> keys = new TreeMap<>();
+    client.forEach(
+        (key, value) -> {
+          if (key.startsWith("schema.registry.ssl.")) {
+            keys.put(key.substring("schema.registry.".length()), value);
+          }
+        });
+    return keys.isEmpty()
+            || !client.getOrDefault("schema.registry.url", "").contains(url.authority())
+        ? null
+        : KafkaClientSecurityConfig.readTls(keys);
   }
 
   /** Returns whether the registry at {@link #registryUrl} may see the users' Kafka credentials. */

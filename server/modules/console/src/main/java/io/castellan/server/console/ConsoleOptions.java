@@ -1,5 +1,6 @@
 package io.castellan.server.console;
 
+import io.castellan.server.auth.JaasSection;
 import io.castellan.server.cli.ClusterOptions;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandLineParser;
@@ -10,7 +11,9 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleClusters;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.HttpUrl;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
+import io.castellan.server.ops.schemas.RegistryConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,7 +63,6 @@ public final class ConsoleOptions {
 
   /** Parses the arguments as for a user without profiles. */
   public static ConsoleConfig parse(List<String> arguments) {
-
     return parse(arguments, new Invocation(Terminal.silent(), Map.of()));
   }
 
@@ -120,6 +122,36 @@ public final class ConsoleOptions {
     call.announce(target);
     brokers.clear();
     brokers.addAll(target.servers());
+    findRegistry(target, call.terminal());
+  }
+
+  /** The profile's own login is left out, because every user of the console would act with it. */
+  private void findRegistry(ClusterTarget target, Terminal terminal) {
+    String urls = target.properties().getOrDefault(RegistryConnection.URL_KEY, "");
+    if (urls.isBlank() || entries.containsKey(ConsoleConfig.REGISTRY_URL)) {
+      return;
+    }
+    HttpUrl url = RegistryConnection.parseUrls(RegistryConnection.URL_KEY, urls).get(0);
+    entries.put(ConsoleConfig.REGISTRY_URL, url + url.target());
+    String login = target.properties().getOrDefault("basic.auth.user.info", url.userInfo());
+    if (login != null && login.equals(kafkaLogin(target))) {
+      entries.putIfAbsent(ConsoleConfig.PREFIX + "schema.registry.forward.login", "true");
+    } else if (login != null) {
+      terminal.notice(
+          "warning: the console does not use your login for "
+              + url
+              + ". To share one with all its users, put it into the URL of --schema-registry");
+    }
+  }
+
+  private static @Nullable String kafkaLogin(ClusterTarget target) {
+    String jaas = target.security().jaas();
+    try {
+      JaasSection login = jaas == null ? null : JaasSection.parse("KafkaClient", jaas);
+      return login == null ? null : login.option("username") + ":" + login.option("password");
+    } catch (IllegalArgumentException malformed) {
+      return null;
+    }
   }
 
   @Option(

@@ -1,6 +1,8 @@
 package io.castellan.server.console.schemas;
 
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
+import io.castellan.server.config.TlsSettings;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.ops.OperationException;
@@ -8,6 +10,7 @@ import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.ops.schemas.RemoteRegistry;
 import io.castellan.server.ops.schemas.SchemaCache;
+import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +30,8 @@ public final class RegistryAccess {
   private final ClusterConnectionConfig cluster;
   private final SchemaCache cache = new SchemaCache(System::nanoTime);
   private volatile @Nullable Outage outage;
+  private @Nullable TlsContext tls;
+  private boolean tlsLoaded;
 
   private record Outage(OperationException failure, long sinceNanos) {}
 
@@ -44,7 +49,7 @@ public final class RegistryAccess {
     HttpApi api =
         url == null
             ? cluster.servers().schemaRegistry()
-            : new RemoteRegistry(url, null, TIMEOUT_MS);
+            : new RemoteRegistry(url, tls(), TIMEOUT_MS);
     if (api == null) {
       throw OperationException.notFound(
           "No schema registry is configured. Set castellan.schema.registry.listener to run one, or"
@@ -58,6 +63,19 @@ public final class RegistryAccess {
             call(api, new HttpApi.Request(method, path, authorization, address, body)),
         cache,
         address + " " + authorization);
+  }
+
+  private synchronized @Nullable TlsContext tls() {
+    if (!tlsLoaded) {
+      try {
+        TlsSettings settings = cluster.config().registryTls();
+        tls = settings == null ? null : TlsContext.open(settings);
+      } catch (ConfigException e) {
+        throw OperationException.unavailable("Cannot use schema.registry.ssl.*: " + e.getMessage());
+      }
+      tlsLoaded = true;
+    }
+    return tls;
   }
 
   private HttpApi.Response call(HttpApi api, HttpApi.Request request) {
