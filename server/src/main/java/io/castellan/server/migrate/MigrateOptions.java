@@ -82,12 +82,12 @@ public final class MigrateOptions implements CommandAction {
       description = "Check everything and print the steps, but change nothing")
   boolean dryRun;
 
-  /** Rejects options that are missing or contradict each other. */
   @Override
   public int run(Invocation call) {
     return MigrateTool.run(this, call.environment(), call.terminal().out(), call.terminal().err());
   }
 
+  /** Rejects options that are missing or contradict each other. */
   void check() {
     require(revert == (target == null), "Give either --to kraft or --revert");
     require(revert || "kraft".equals(target), "--to must be kraft. To go back, use --revert");

@@ -47,9 +47,7 @@ final class MigrateTool {
    */
   static int run(
       MigrateOptions options, Map<String, String> environment, PrintStream out, PrintStream err) {
-
     try (Closer locks = new Closer()) {
-
       options.check();
       MigrateTool tool = new MigrateTool(options, out);
       tool.loadConfigs(environment);

@@ -104,8 +104,10 @@ public record ClusterArguments(Argument servers, Argument config, Argument profi
           listed(file, client), client.security(), client.values(), file.toString(), Source.FILE);
     }
     String remedy = ". Set %s there, or add %s".formatted(SERVERS, servers.option);
+    boolean localBroker = isLocalBroker(client.values());
     for (String key : client.values().keySet()) {
-      if (key.matches(ADDRESS_KEYS) || SERVERS.equals(ClientProperties.intendedKey(key))) {
+      if ((key.matches(ADDRESS_KEYS) && !localBroker)
+          || SERVERS.equals(ClientProperties.intendedKey(key))) {
         throw new ConfigException(file + " has " + key + " but no " + SERVERS + remedy);
       }
     }
@@ -116,6 +118,13 @@ public record ClusterArguments(Argument servers, Argument config, Argument profi
               .formatted(file, LOCAL, ambient, remedy));
     }
     return local(client.security(), client.values());
+  }
+
+  /** Returns whether this is the server.properties of a broker at the default address. */
+  private static boolean isLocalBroker(Map<String, String> keys) {
+    return keys.containsKey("listeners")
+        ? keys.get("listeners").matches(".*://(|localhost|127.0.0.1|0.0.0.0):9092\\b.*")
+        : keys.containsKey("log.dirs");
   }
 
   private static ClientProperties read(Path file, Invocation call) {

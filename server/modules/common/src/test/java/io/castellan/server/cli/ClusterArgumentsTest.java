@@ -57,6 +57,7 @@ class ClusterArgumentsTest {
       SSL://[::1]:1 |                           |      | ''   |      | [[::1]:1] null
                     | bootstrap.servers=f:1     |      | prod |      | [f:1] null
                     | bootstrap.servers="f" # x |      |      |      | [f:9092] null
+                    | listeners=A://:9092       |      |      |      | [localhost:9092] null
       a             | bootstrap.servers=f:1     |      |      |      | [a:9092] null
                     | security.protocol=SASL_SSL |     |      |      | [localhost:9092] GSSAPI
       """)
@@ -91,6 +92,7 @@ class ClusterArgumentsTest {
             | bootstrap.server=f         |       |      | but no bootstrap.servers
             | boostrap.severs=f          |       |      | but no bootstrap.servers
             | KAFKA_BOOTSTRAP_SERVERS=f  |       |      | but no bootstrap.servers
+            | listeners=A://f:9092       |       |      | but no bootstrap.servers
             | metadata.broker.list=f     |       |      | but no bootstrap.servers
             | export BOOTSTRAP_SERVERS=f |       |      | but no bootstrap.servers
       """)

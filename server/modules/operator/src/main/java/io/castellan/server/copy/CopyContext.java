@@ -47,7 +47,7 @@ public record CopyContext(CopyReport report, NettyTransport transport, Invocatio
    * it.
    */
   public ClusterClient connect(String role, ClusterTarget cluster) throws IOException {
-    report.line(role + ": " + cluster);
+    call.terminal().notice(role + ": " + cluster); // Scripts read the standard output.
     return resources()
         .add(ClusterClient.open(transport, cluster.servers(), cluster.security(), CLIENT));
   }

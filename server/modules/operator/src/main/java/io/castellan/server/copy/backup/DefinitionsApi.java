@@ -37,7 +37,7 @@ final class DefinitionsApi {
                 + config.getOrDefault("amqp.password", "guest"));
   }
 
-  static HttpUrl parse(String address) {
+  private static HttpUrl parse(String address) {
     try {
       HttpUrl url = HttpUrl.of(new URI(address));
       if (url != null && url.userInfo() == null) {

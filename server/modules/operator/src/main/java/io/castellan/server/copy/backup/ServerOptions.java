@@ -4,24 +4,17 @@ import io.castellan.server.cli.ClusterOptions;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.config.HostPort;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.kafkaclient.ClusterClient;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.NetworkInterface;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that name the servers which a backup reads or a restore writes. */
 final class ServerOptions {
-  private static final int ZOOKEEPER_PORT = 2181;
-
   @Mixin ClusterOptions cluster = new ClusterOptions();
 
   @Option(
@@ -46,47 +39,29 @@ final class ServerOptions {
 
   private @Nullable ClusterTarget target;
 
-  /** Finds the brokers. They get no default if the other servers could be another cluster's. */
+  /** Finds the brokers. The current profile's logins go to no address from the command line. */
   void resolve(Invocation call) {
     if (zooKeeper != null && zooKeeper.isBlank()) {
       throw new ConfigException("--zookeeper is empty. Is a shell variable not set?");
     }
     target = cluster.resolve(call);
-
-    if (amqp != null) {
-      requireSameCluster(target, List.of(DefinitionsApi.parse(amqp).address()));
+    if (amqp == null && zooKeeper == null) {
+      return;
     }
-    if (zooKeeper != null) {
-      requireSameCluster(
-          target,
-          Stream.of(zooKeeper.split("/", 2)[0].split(","))
-              .filter(server -> !server.isBlank())
-              .map(server -> HostPort.parse("--zookeeper", server.strip(), ZOOKEEPER_PORT))
-              .toList());
-    }
-  }
-
-  private static void requireSameCluster(ClusterTarget target, List<HostPort> others) {
-    boolean guessed =
-        switch (target.source()) {
-          case ADDRESS, FILE -> false;
-          case AMBIENT -> true;
-          case DEFAULT -> others.stream().noneMatch(ServerOptions::isLocal);
-        };
-    if (guessed && !others.isEmpty()) {
-      throw new ConfigException(
-          "%s may belong to another cluster than %s. Name the brokers too, with --bootstrap-server or --profile"
-              .formatted(others.get(0), target));
+    String doubt =
+        "%s may name another cluster than %s. Name the brokers too, with --bootstrap-server or --profile"
+            .formatted(amqp == null || !isLocal(zooKeeper) ? "--zookeeper" : "--amqp", target);
+    if (target.source() == ClusterTarget.Source.AMBIENT) {
+      throw new ConfigException(doubt);
+    } else if (target.source() == ClusterTarget.Source.DEFAULT
+        && !(isLocal(amqp) && isLocal(zooKeeper))) {
+      call.terminal().notice("warning: " + doubt);
     }
   }
 
-  private static boolean isLocal(HostPort server) {
-    try {
-      InetAddress address = InetAddress.getByName(server.host());
-      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
-    } catch (IOException e) {
-      return false;
-    }
+  private static boolean isLocal(@Nullable String address) {
+    return address == null
+        || address.matches("(https?://)?(localhost|127[.\\d]+|\\[::1])([:/,].*)?");
   }
 
   long patienceMs() {
