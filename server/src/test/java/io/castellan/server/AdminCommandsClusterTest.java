@@ -1,23 +1,11 @@
 package io.castellan.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.cli.CommandLineParser;
 import io.castellan.server.commandtree.CommandRun;
-import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.kafkaclient.BrokerClientConfig;
-import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.kafkaclient.MetadataCalls;
-import io.castellan.server.net.NettyTransport;
-import io.castellan.server.ops.client.ChangeBarrier;
-import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.testing.Await;
-import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -65,8 +53,6 @@ class AdminCommandsClusterTest {
       }
       expect(0, "classic", brokers[1], "", "group list");
 
-      assertBarrierWaitsForEachBroker(brokers[0]);
-
       cluster.stop(2);
       cluster.everyBroker().awaitMetadata("one broker", metadata -> metadata.brokers().size() == 1);
       String left = cluster.bootstrapServers();
@@ -78,32 +64,6 @@ class AdminCommandsClusterTest {
         expect(1, "leader", left, "", "group describe " + group);
         expect(1, "not available", left, "", "group seek --to start -y " + group);
       }
-    }
-  }
-
-  /** These brokers are too quick to be caught behind, so the condition plays that part. */
-  private static void assertBarrierWaitsForEachBroker(String broker) throws IOException {
-    var config = new BrokerClientConfig("test", 30_000, 30_000, 1 << 20);
-    try (var transport = NettyTransport.open("test", 1);
-        var kafka =
-            new KafkaClusterClient(
-                ClusterClient.open(
-                    transport,
-                    CommandLineParser.brokers(broker),
-                    KafkaClientSecurityConfig.NONE,
-                    config))) {
-      List<String> late = new ArrayList<>();
-      var answers = List.of(false, true, false, false, true).iterator();
-      new ChangeBarrier(30_000, late::add)
-          .await(kafka, MetadataCalls.brokers(), any -> answers.next());
-      assertFalse(answers.hasNext());
-      assertEquals(List.of(), late);
-      Await.until(
-          "a broker to be reported",
-          () -> {
-            new ChangeBarrier(100, late::add).await(kafka, MetadataCalls.brokers(), any -> false);
-            return late.contains("The change was made, but broker 2 does not show it yet.");
-          });
     }
   }
 

@@ -2,28 +2,25 @@ package io.castellan.server.balance;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.RequestBatches;
+import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
-import io.castellan.server.lane.Clock;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Reads and changes dynamic configs. A change waits a little for the brokers to apply it. */
 public final class ConfigAdmin {
   private static final int TOPICS_PER_REQUEST = 1_000;
-  private static final int POLL_MS = 50;
   private static final int PROPAGATION_MS = 5_000;
   private static final ErrorCode GONE = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
 
@@ -45,7 +42,7 @@ public final class ConfigAdmin {
       client
           .sendToController(ConfigCalls.alter(ConfigTarget.ALL_BROKERS, edits(values)))
           .check("change the config of the brokers");
-      awaitBrokers(client.liveBrokers(), ConfigTarget.ALL_BROKERS, values);
+      awaitBrokers(ConfigTarget.ALL_BROKERS, values);
     }
   }
 
@@ -64,7 +61,7 @@ public final class ConfigAdmin {
     client
         .send(brokerId, ConfigCalls.alter(broker, edits(values)))
         .check("change the config of " + broker);
-    awaitBrokers(List.of(brokerId), broker, values);
+    awaitBrokers(broker, values);
   }
 
   /**
@@ -95,10 +92,10 @@ public final class ConfigAdmin {
       send(edits, false);
       Predicate<DescribedConfig> applied =
           c -> c.error().is(GONE) || values(c, keys).equals(all.get(c.target().name()));
-      await(
-          client.liveBrokers(),
-          ConfigCalls.describeTopics(batch, keys),
-          configs -> configs.stream().allMatch(applied));
+      barrier()
+          .await(
+              ConfigCalls.describeTopics(batch, keys),
+              configs -> configs.stream().allMatch(applied));
     }
   }
 
@@ -139,28 +136,12 @@ public final class ConfigAdmin {
     return keys.stream().map(key -> config.value(key).orElse("")).toList();
   }
 
-  private void awaitBrokers(List<Integer> ids, ConfigTarget target, Map<String, String> values) {
-    await(ids, describe(target), config -> edits(values).stream().allMatch(checked(config)::shows));
+  private void awaitBrokers(ConfigTarget target, Map<String, String> values) {
+    barrier().await(target, config -> edits(values).stream().allMatch(checked(config)::shows));
   }
 
   /** The change may never show, because another one can follow it. So a timeout is no failure. */
-  private <T> void await(List<Integer> brokers, KafkaCall<?, T> read, Predicate<T> showsChange) {
-    long deadlineMs = Clock.SYSTEM.monotonicMs() + PROPAGATION_MS;
-    Map<Integer, KafkaCall<?, T>> behind = new TreeMap<>();
-    brokers.forEach(id -> behind.put(id, read));
-    while (true) {
-      Map<Integer, T> responses = client.sendToEach(behind, false, down -> {});
-      responses.values().removeIf(showsChange);
-      behind.keySet().retainAll(responses.keySet());
-      if (behind.isEmpty() || Clock.SYSTEM.monotonicMs() > deadlineMs) {
-        return;
-      }
-      try {
-        TimeUnit.MILLISECONDS.sleep(POLL_MS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw ClusterException.unavailable("Castellan is shutting down.");
-      }
-    }
+  private ChangeBarrier barrier() {
+    return new ChangeBarrier(client, PROPAGATION_MS, late -> {});
   }
 }

@@ -5,8 +5,8 @@ import io.castellan.server.cli.Confirmation;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.TextTable;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.ChangeBarrier;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.io.IOException;
@@ -24,6 +24,7 @@ final class AdminSession {
   private final OutputOptions output;
   private final ClusterTarget target;
   private final KafkaClusterClient kafka;
+  private final ChangeBarrier barrier;
   private final Set<String> failures = new LinkedHashSet<>();
   private final List<Outcome> outcomes = new ArrayList<>();
 
@@ -37,6 +38,8 @@ final class AdminSession {
     this.output = output;
     this.target = target;
     this.kafka = kafka;
+    this.barrier =
+        new ChangeBarrier(kafka.cluster(), ClusterClient.ADMIN_TIMEOUT_MS, failures::add);
   }
 
   KafkaClusterClient kafka() {
@@ -48,7 +51,7 @@ final class AdminSession {
   }
 
   ChangeBarrier barrier() {
-    return new ChangeBarrier(ClusterClient.ADMIN_TIMEOUT_MS, this::fail);
+    return barrier;
   }
 
   /** Notes why the result is incomplete. The command goes on, and exits with 1. */

@@ -3,18 +3,15 @@ package io.castellan.server.copy;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.RequestBatches;
+import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
-import io.castellan.server.lane.Clock;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -25,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TopicMarks {
   private static final long PROPAGATION_MS = 10_000;
-  private static final long POLL_MS = 50;
 
   private TopicMarks() {}
 
@@ -48,15 +44,12 @@ public final class TopicMarks {
     }
     Predicate<DescribedConfig> shows =
         config -> config.entries().isEmpty() == (mark.apply(config.target().name()) == null);
-    var applied =
-        ConfigCalls.describeTopics(topics, List.of(TopicConfig.COPY_KEY))
-            .map(configs -> configs.stream().allMatch(shows));
-    Map<Integer, KafkaCall<?, Boolean>> calls = new HashMap<>();
-    client.liveBrokers().forEach(broker -> calls.put(broker, applied));
-    long deadlineMs = Clock.SYSTEM.monotonicMs() + PROPAGATION_MS;
-    while (client.sendToEach(calls, false, down -> {}).containsValue(false)
-        && Clock.SYSTEM.monotonicMs() < deadlineMs) {
-      TimeUnit.MILLISECONDS.sleep(POLL_MS);
+    new ChangeBarrier(client, PROPAGATION_MS, late -> {})
+        .await(
+            ConfigCalls.describeTopics(topics, List.of(TopicConfig.COPY_KEY)),
+            configs -> configs.stream().allMatch(shows));
+    if (Thread.interrupted()) {
+      throw new InterruptedException();
     }
   }
 

@@ -51,20 +51,19 @@ public final class ClusterAdmin {
   }
 
   public void createTopic(TopicDraft topic) {
-    var call = TopicAdminCalls.create(List.of(topic), ADMIN_TIMEOUT_MS).map(AdminError::first);
-    AdminError error;
     try {
-      error = askController(call);
+      create(topic);
     } catch (ClusterException e) {
       if (e.error() != ErrorCode.UNSUPPORTED_VERSION || !topic.needsDefaults()) {
         throw e;
       }
-      call =
-          TopicAdminCalls.create(List.of(withDefaults(topic)), ADMIN_TIMEOUT_MS)
-              .map(AdminError::first);
-      error = askController(call);
+      create(withDefaults(topic));
     }
-    error.check("create topic " + topic.name());
+  }
+
+  private void create(TopicDraft topic) {
+    askController(TopicAdminCalls.create(List.of(topic), ADMIN_TIMEOUT_MS).map(AdminError::first))
+        .check("create topic " + topic.name());
   }
 
   public void deleteTopic(String topic) {

@@ -4,7 +4,6 @@ import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.ops.access.AclOperations;
 import io.castellan.server.ops.access.NewAcls;
-import io.castellan.server.ops.client.ChangeBarrier;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.List;
 
@@ -15,12 +14,12 @@ final class AclAdminActions {
 
   static String create(UserSession session, NewAcls input) {
     List<AclBinding> acls = input.bindings();
-    new AclOperations(session.kafka(), ChangeBarrier.BRIEF).create(acls);
+    new AclOperations(session.kafka(), session.kafka().briefBarrier()).create(acls);
     return "Created " + NumberAndTimeFormatter.count(acls.size(), "ACL") + ".";
   }
 
   static String delete(UserSession session, AclBinding acl) {
-    new AclOperations(session.kafka(), ChangeBarrier.BRIEF).delete(acl);
+    new AclOperations(session.kafka(), session.kafka().briefBarrier()).delete(acl);
     return "Deleted the ACL.";
   }
 }

@@ -8,13 +8,13 @@ import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.access.NameValidator;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
-import io.castellan.server.ops.client.MetadataPropagationWaiter;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.math.BigDecimal;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** One page of the cluster's client quotas (KIP-546), and the actions that change them. */
@@ -103,16 +103,11 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
       throw OperationException.badRequest("The value of a quota must be greater than 0.");
     }
     alter(session.kafka(), quota.entity(), quota.key(), quota.value());
-    MetadataPropagationWaiter.await(() -> describeAll(session.kafka()).contains(quota));
     return "Set " + quota.key() + " to " + quota.valueWithUnit() + ".";
   }
 
   static String remove(UserSession session, QuotaId input) {
     alter(session.kafka(), input.entity(), input.key(), null);
-    MetadataPropagationWaiter.await(
-        () ->
-            describeAll(session.kafka()).stream()
-                .noneMatch(quota -> input.equals(new QuotaId(quota.entity(), quota.key()))));
     return "Removed the " + input.key() + " quota.";
   }
 
@@ -127,5 +122,19 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
     KafkaErrorTranslator.check(
         kafka.sendToAnyBroker(QuotaCalls.alter(entity.parts(), key, value)),
         "change the quota of " + entity.describe());
+    kafka
+        .briefBarrier()
+        .await(
+            QuotaCalls.describe(),
+            all ->
+                all.error().failed()
+                    || all.value().stream()
+                        .filter(
+                            quota ->
+                                quota.key().equals(key)
+                                    && ClientQuotaTarget.of(quota.entity()).equals(entity))
+                        .map(QuotaCalls.EntityQuota::value)
+                        .findAny()
+                        .equals(Optional.ofNullable(value)));
   }
 }

@@ -6,7 +6,6 @@ import io.castellan.server.kafkaclient.admin.ScramCalls.ScramUser;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.access.NewPassword;
 import io.castellan.server.ops.access.UserOperations;
-import io.castellan.server.ops.client.ChangeBarrier;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -37,12 +36,13 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
   }
 
   static String setPassword(UserSession session, NewPassword input) {
-    new UserOperations(session.kafka(), ChangeBarrier.BRIEF).setPasswords(List.of(input));
+    new UserOperations(session.kafka(), session.kafka().briefBarrier())
+        .setPasswords(List.of(input));
     return "Set the " + input.mechanism() + " password.";
   }
 
   static String delete(UserSession session, CredentialId input) {
-    new UserOperations(session.kafka(), ChangeBarrier.BRIEF)
+    new UserOperations(session.kafka(), session.kafka().briefBarrier())
         .delete(input.name(), List.of(input.mechanism()));
     return "Deleted the " + input.mechanism() + " credential.";
   }

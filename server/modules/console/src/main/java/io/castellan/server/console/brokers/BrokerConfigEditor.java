@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record BrokerConfigEditor(List<ConfigResource.ConfigEntry> configs) {
   /** The config resource for the cluster-wide default broker config. */
-  public static final ConfigResource DEFAULTS = new ConfigResource(ConfigTarget.Type.BROKER, "");
+  public static final ConfigResource DEFAULTS = new ConfigResource(ConfigTarget.ALL_BROKERS);
 
   record BrokerKey(int id, String key) {
     BrokerKey {

@@ -9,11 +9,11 @@ import io.castellan.server.balance.core.Move;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.MetadataPropagationWaiter;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -165,8 +165,12 @@ final class ReassignmentAdminActions {
       return "Every preferred leader that is in sync already leads its partition.";
     }
     check(ReassignmentCalls.electPreferred(kafka.cluster(), partitions), partitions.size());
-    MetadataPropagationWaiter.await(
-        () -> ClusterReplicaAssignment.fetch(kafka).electablePartitions().isEmpty());
+    var topics = partitions.stream().map(PartitionId::topic).distinct().toList();
+    kafka
+        .briefBarrier()
+        .await(
+            MetadataCalls.topics(topics, false),
+            metadata -> ClusterReplicaAssignment.of(metadata).electablePartitions().isEmpty());
     return "Elected the preferred leader of "
         + NumberAndTimeFormatter.count(partitions.size(), "partition")
         + ".";

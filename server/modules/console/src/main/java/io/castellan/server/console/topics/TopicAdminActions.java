@@ -3,7 +3,6 @@ package io.castellan.server.console.topics;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.ChangeBarrier;
 import io.castellan.server.ops.topics.RecordDeletion;
 import io.castellan.server.ops.topics.TopicGuard;
 import io.castellan.server.ops.topics.TopicOperations;
@@ -59,6 +58,6 @@ final class TopicAdminActions {
   }
 
   private static TopicOperations topics(UserSession session) {
-    return new TopicOperations(session.kafka(), ChangeBarrier.BRIEF);
+    return new TopicOperations(session.kafka(), session.kafka().briefBarrier());
   }
 }

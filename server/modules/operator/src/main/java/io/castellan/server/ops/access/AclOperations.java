@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclCalls;
 import io.castellan.server.kafkaclient.admin.AclQuery;
+import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.ChangeBarrier;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.Comparator;
@@ -65,7 +65,6 @@ public record AclOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   private void await(AclBinding acl, boolean exists) {
     barrier.await(
-        kafka,
         AclCalls.describe(AclQuery.exactly(acl)),
         found -> found.error().failed() || found.value().isEmpty() != exists);
   }

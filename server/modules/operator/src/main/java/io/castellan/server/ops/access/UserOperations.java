@@ -2,11 +2,11 @@ package io.castellan.server.ops.access;
 
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.kafkaclient.MetadataCalls;
+import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ClusterAdmin;
 import io.castellan.server.kafkaclient.admin.ScramCalls;
 import io.castellan.server.kafkaclient.admin.ScramCalls.ScramUser;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.ChangeBarrier;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.Comparator;
 import java.util.List;
@@ -57,7 +57,7 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
   private <T> void changeEach(
       List<T> credentials, Function<T, String> mechanism, Consumer<T> change) {
     // Connect to every broker now. Users who change their own credential cannot log in afterwards.
-    barrier.await(kafka, MetadataCalls.brokers(), connected -> true);
+    barrier.await(MetadataCalls.brokers(), connected -> true);
     StringBuilder done = new StringBuilder();
     for (T credential : credentials) {
       try {
@@ -71,6 +71,6 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   private void await(Predicate<List<ScramUser>> shows) {
     barrier.await(
-        kafka, ScramCalls.describe(), users -> users.error().failed() || shows.test(users.value()));
+        ScramCalls.describe(), users -> users.error().failed() || shows.test(users.value()));
   }
 }

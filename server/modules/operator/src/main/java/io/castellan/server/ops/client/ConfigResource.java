@@ -11,12 +11,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A topic or a broker whose config can be described and changed.
- *
- * @param name the topic's name, the broker's id, or empty for the defaults of all brokers
- */
-public record ConfigResource(ConfigTarget.Type type, String name) {
+/** A topic or a broker whose config can be described and changed. */
+public record ConfigResource(ConfigTarget target) {
 
   /** Marks the descriptions in the key tables that are not true of Apache Kafka. */
   private static final Pattern CASTELLAN_ONLY =
@@ -61,17 +57,17 @@ public record ConfigResource(ConfigTarget.Type type, String name) {
 
   /** Returns the config resource that identifies a topic. */
   public static ConfigResource topic(String name) {
-    return new ConfigResource(ConfigTarget.Type.TOPIC, name);
+    return new ConfigResource(ConfigTarget.topic(name));
   }
 
   /** Returns the config resource that identifies a broker. */
   public static ConfigResource broker(int id) {
-    return new ConfigResource(ConfigTarget.Type.BROKER, Integer.toString(id));
+    return new ConfigResource(ConfigTarget.broker(id));
   }
 
   /** Returns all config keys of this resource, sorted by name. */
   public List<ConfigEntry> describe(KafkaClusterClient kafka) {
-    return kafka.ask(admin -> admin.config(target())).entries().stream()
+    return kafka.ask(admin -> admin.config(target)).entries().stream()
         .map(
             config ->
                 new ConfigEntry(
@@ -92,7 +88,7 @@ public record ConfigResource(ConfigTarget.Type type, String name) {
   /** Uses Castellan's descriptions for any broker, because Apache's are long and contain HTML. */
   private @Nullable String help(String name, @Nullable String documentation) {
     ConfigKey key =
-        type == ConfigTarget.Type.TOPIC
+        target.type() == ConfigTarget.Type.TOPIC
             ? ConfigTable.topic().find(name)
             : ConfigTable.broker().find(Settings.withoutListener(name));
     if (key == null) {
@@ -106,21 +102,17 @@ public record ConfigResource(ConfigTarget.Type type, String name) {
   /** Sets a config key to a value that may have a unit, or removes it if that is null. */
   public void alter(KafkaClusterClient kafka, String key, @Nullable String text) {
     var edit = new ConfigEdit(key, text == null ? null : ConfigUnits.toPlain(key, text));
-    kafka.change(admin -> admin.alterConfig(target(), List.of(edit)));
-    MetadataPropagationWaiter.await(() -> kafka.ask(admin -> admin.config(target())).shows(edit));
+    kafka.change(admin -> admin.alterConfig(target, List.of(edit)));
+    kafka.briefBarrier().await(target, config -> config.error().failed() || config.shows(edit));
   }
 
   /** Returns whether a value is set on this resource itself, and not inherited. */
   public boolean isSetHere(ConfigEntry entry) {
-    return entry.source() == Source.of(target().ownSource());
-  }
-
-  private ConfigTarget target() {
-    return new ConfigTarget(type, name);
+    return entry.source() == Source.of(target.ownSource());
   }
 
   @Override
   public String toString() {
-    return target().toString();
+    return target.toString();
   }
 }

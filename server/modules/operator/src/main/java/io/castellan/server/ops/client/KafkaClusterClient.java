@@ -9,7 +9,10 @@ import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ClusterAdmin;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.ops.OperationException;
 import java.util.Collection;
 import java.util.List;
@@ -17,7 +20,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * The {@link ClusterClient} of one principal. Thread-safe. Failures are thrown as {@link
@@ -94,10 +96,16 @@ public final class KafkaClusterClient implements AutoCloseable {
     return topic;
   }
 
-  /** Waits briefly until a topic's metadata shows a change that was just acknowledged. */
-  public void awaitMetadata(String topic, Predicate<Metadata.Response.Topic> showsChange) {
-    MetadataPropagationWaiter.await(
-        () -> showsChange.test(metadata(List.of(topic)).topics().get(0)));
+  /** Returns the value of one key of a topic's config, which is empty if it has none. */
+  public String topicConfig(String topic, String key) {
+    var config = sendToAnyBroker(ConfigCalls.describe(ConfigTarget.topic(topic), List.of(key)));
+    KafkaErrorTranslator.check(config.error(), "read " + key + " of topic " + topic);
+    return config.value(key).orElse("");
+  }
+
+  /** Returns a barrier for a user who would rather see the old state than wait. */
+  public ChangeBarrier briefBarrier() {
+    return new ChangeBarrier(cluster, 2_000, late -> {});
   }
 
   /** Returns whether any one broker supports the API. It uses ApiVersions, which needs no ACL. */
@@ -114,10 +122,6 @@ public final class KafkaClusterClient implements AutoCloseable {
   /** Sends a request that any broker can serve, trying one broker after another. */
   public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
     return translating(() -> cluster.sendToAnyBroker(call));
-  }
-
-  public <T> T sendToController(KafkaCall<?, T> call) {
-    return translating(() -> cluster.sendToController(call));
   }
 
   /** Sends a request to one broker and waits for the result. */

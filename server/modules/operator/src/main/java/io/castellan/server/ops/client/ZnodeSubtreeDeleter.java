@@ -102,7 +102,7 @@ public final class ZnodeSubtreeDeleter {
     return OperationException.conflict(
         "Nothing was deleted, because "
             + root
-            + " has too many descendants. The console deletes at most "
+            + " has too many descendants. Castellan deletes at most "
             + NumberAndTimeFormatter.count(MAX_ZNODES, "znode")
             + " at once. Delete smaller subtrees, or use deleteall in zkCli.sh.");
   }

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * exist or that the user may not read.
  */
 public final class ZooKeeperClient {
-  /** The most children that a znode may have for the console to list them. */
+  /** The most children that a znode may have for them to be listed. */
   public static final int MAX_LISTED_CHILDREN = 1_000_000;
 
   private static final int MAX_BATCH_PATHS = 50_000;
@@ -238,7 +238,7 @@ public final class ZooKeeperClient {
   private static void requireWithinBatchLimit(AtomicLong totalBytes) {
     if (totalBytes.get() > MAX_BATCH_BYTES) {
       throw OperationException.conflict(
-          "These znodes are too large for the console, which reads at most "
+          "These znodes are too large. Castellan reads at most "
               + NumberAndTimeFormatter.bytes((long) MAX_BATCH_BYTES)
               + " at once. Use zkCli.sh.");
     }
@@ -298,7 +298,7 @@ public final class ZooKeeperClient {
   public void selectChildren(String path, int numChildren, ZnodeChildPageCollector selection) {
     if (numChildren > MAX_LISTED_CHILDREN) {
       throw OperationException.conflict(
-          "The console lists the children of a znode only if it has at most "
+          "Castellan lists the children of a znode only if it has at most "
               + NumberAndTimeFormatter.number(MAX_LISTED_CHILDREN)
               + ". Open a child by its path.");
     }
@@ -424,7 +424,7 @@ public final class ZooKeeperClient {
       List<String> paths, Function<String, Operation<T>> operation) {
     if (paths.size() > MAX_BATCH_PATHS) {
       throw OperationException.conflict(
-          "The console reads at most "
+          "Castellan reads at most "
               + NumberAndTimeFormatter.count(MAX_BATCH_PATHS, "znode")
               + " at once.");
     }

@@ -44,9 +44,9 @@ public final class ZooKeeperSession implements AutoCloseable {
   private static final int MAX_IN_FLIGHT = 100;
 
   /**
-   * The maximum number of ZooKeeper sessions that the console opens. By default a server accepts
-   * only 60 connections from one address ({@code maxClientCnxns}), and the broker on this machine
-   * needs one of them.
+   * The maximum number of ZooKeeper sessions that a process opens. By default a server accepts only
+   * 60 connections from one address ({@code maxClientCnxns}), and the broker on this machine needs
+   * one of them.
    */
   private static final int MAX_OPEN_SESSIONS = 30;
 
@@ -208,7 +208,7 @@ public final class ZooKeeperSession implements AutoCloseable {
     settings = credentials == null ? settings : credentials.applyTo(settings);
     if (!OPEN_SESSIONS.tryAcquire()) {
       throw OperationException.unavailable(
-          "The console has "
+          "This process has "
               + MAX_OPEN_SESSIONS
               + " ZooKeeper sessions open, which is its limit. Try again in a minute.");
     }

@@ -3,6 +3,7 @@ package io.castellan.server.ops.groups;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.HashMap;
@@ -20,7 +21,7 @@ import java.util.Set;
 record ConsumerTimeLag(long millis, boolean estimated) {
   static final ConsumerTimeLag NONE = new ConsumerTimeLag(0, false);
 
-  private static final int READ_OPERATION = 3;
+  private static final int READ_OPERATION = AclBinding.Operation.READ.code();
 
   /**
    * Returns each partition's time lag, which is the age of its next unconsumed record. Partitions

@@ -1,6 +1,7 @@
 package io.castellan.server.ops.groups;
 
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.lag.Position;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ public final class GroupScan {
       BiConsumer<String, DescribedGroup> onDescription,
       Consumer<Progress> onProgress,
       Consumer<GroupFailure> onFailure) {
-    for (List<ListedGroup> batch : ListSplitter.of(groups, GROUPS_PER_BATCH)) {
+    for (List<ListedGroup> batch : RequestBatches.of(groups, GROUPS_PER_BATCH)) {
       Map<String, GroupType> types = new HashMap<>();
       batch.forEach(group -> types.put(group.id(), group.type()));
       Map<String, DescribedGroup> descriptions = describe(store, batch, onFailure);

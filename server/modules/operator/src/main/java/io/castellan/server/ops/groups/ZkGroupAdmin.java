@@ -1,6 +1,7 @@
 package io.castellan.server.ops.groups;
 
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.lag.Position;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ZnodePaths;
@@ -107,7 +108,7 @@ public final class ZkGroupAdmin implements GroupAdmin {
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
       Consumer<GroupFailure> onFailure) {
     try {
-      for (List<ListedGroup> batch : ListSplitter.of(groups, GROUPS_PER_BATCH)) {
+      for (List<ListedGroup> batch : RequestBatches.of(groups, GROUPS_PER_BATCH)) {
         Map<String, Map<PartitionId, String>> texts = readPartitions(batch, "offsets");
         batch.forEach(
             g -> onGroup.accept(g.id(), parseOffsets(texts.getOrDefault(g.id(), Map.of()))));
@@ -204,7 +205,7 @@ public final class ZkGroupAdmin implements GroupAdmin {
           }
         });
     String operation = "reset the offsets of group " + group.id();
-    for (List<ZkMultiOperation> batch : ListSplitter.of(writes, WRITES_PER_MULTI)) {
+    for (List<ZkMultiOperation> batch : RequestBatches.of(writes, WRITES_PER_MULTI)) {
       zooKeeper.multi(batch, operation);
       operation = "reset the remaining offsets of group " + group.id();
     }

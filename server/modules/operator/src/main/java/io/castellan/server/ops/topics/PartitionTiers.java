@@ -5,7 +5,6 @@ import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.ConfigResource;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.HashMap;
@@ -64,10 +63,7 @@ public record PartitionTiers(
   /** Returns null if the user may not read the topic's config. */
   static @Nullable Boolean isEnabled(KafkaClusterClient kafka, String topic) {
     try {
-      return ConfigResource.topic(topic).describe(kafka).stream()
-          .anyMatch(
-              key ->
-                  key.name().equals("remote.storage.enable") && Boolean.parseBoolean(key.value()));
+      return kafka.topicConfig(topic, "remote.storage.enable").equalsIgnoreCase("true");
     } catch (OperationException e) {
       return null;
     }

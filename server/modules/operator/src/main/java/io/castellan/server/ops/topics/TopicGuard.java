@@ -7,7 +7,6 @@ import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
-import io.castellan.server.ops.client.ConfigResource;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.netty.buffer.ByteBuf;
 import java.util.Set;
@@ -92,8 +91,7 @@ public final class TopicGuard {
 
   private static boolean mayBeCompacted(KafkaClusterClient kafka, String topic) {
     try {
-      return ConfigResource.topic(topic).describe(kafka).stream()
-          .anyMatch(key -> key.name().equals("cleanup.policy") && "compact".equals(key.value()));
+      return kafka.topicConfig(topic, "cleanup.policy").equals("compact");
     } catch (OperationException notPermitted) {
       return true;
     }

@@ -7,12 +7,11 @@ import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
-import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.kafkaclient.admin.TopicDraft;
-import io.castellan.server.ops.client.ChangeBarrier;
 import io.castellan.server.ops.client.ConfigUnits;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
@@ -57,8 +56,7 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
     ConfigTarget target = ConfigTarget.topic(name);
     kafka.change(admin -> admin.alterConfig(target, edits));
     barrier.await(
-        kafka,
-        ConfigCalls.describe(target, null),
+        target,
         config -> config.error().failed() || edits.stream().allMatch(edit -> shows(config, edit)));
   }
 
@@ -67,9 +65,7 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
     kafka.change(admin -> admin.deleteTopic(name));
     // A client may create it again at once, with another id.
     barrier.await(
-        kafka,
-        metadata(name),
-        topic -> topic.partitions().isEmpty() || !topic.topicId().equals(id));
+        metadata(name), topic -> topic.partitions().isEmpty() || !topic.topicId().equals(id));
   }
 
   /** Converts values such as {@code 7d} to the numbers that brokers expect. */
@@ -83,7 +79,6 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
   private void awaitPartitions(String name, int count) {
     Map<PartitionId, Integer> leaders = new HashMap<>();
     barrier.await(
-        kafka,
         metadata(name),
         topic -> {
           leaders.putAll(PartitionOffsetLookup.leaders(List.of(topic)));
@@ -98,7 +93,7 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
                 .add(new TopicCalls.Lookup(name, id.partition(), TopicCalls.LATEST)));
     Map<Integer, KafkaCall<?, List<TopicCalls.Found>>> calls = new TreeMap<>();
     lookups.forEach((leader, own) -> calls.put(leader, TopicCalls.listOffsets(own, false, 0)));
-    barrier.await(kafka, calls, ends -> ends.stream().noneMatch(end -> end.error().isRetriable()));
+    barrier.await(calls, ends -> ends.stream().noneMatch(end -> end.error().isRetriable()));
   }
 
   private static KafkaCall<?, Metadata.Response.Topic> metadata(String name) {
