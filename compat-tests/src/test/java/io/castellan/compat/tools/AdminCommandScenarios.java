@@ -273,9 +273,24 @@ interface AdminCommandScenarios {
     expect(0, "Deleted 1 ACL", "acl delete --topic payroll -y");
     expected.remove("ALLOW WRITE TOPIC LITERAL payroll *");
     assertEquals(expected, aclsOfBob());
+    expect(2, "The principal gains", "acl delete --principal bob");
     expect(0, "Deleted 2 ACLs", "acl delete --allow-principal bob -y");
     expect(0, "Deleted 1 ACL", "acl delete --host ::1 -y");
     assertEquals(Set.of(), aclsOfBob());
+  }
+
+  @Test
+  default void userDeletesAllItsOwnAcls() throws Exception {
+    expect(
+        0,
+        "create-tokens user literal User:joe",
+        "acl create --principal guest --cluster --user-principal joe --operation all,alter,describe,create-tokens");
+    CliToolResult result =
+        cluster().run(SecuredCluster.GUEST, "", "acl", "delete", "--principal=guest", "-y");
+    assertEquals(0, result.exitCode(), result::toString);
+    assertTrue(
+        admin().describeAcls(AclBindingFilter.ANY).values().get().stream()
+            .noneMatch(acl -> acl.entry().principal().equals("User:guest")));
   }
 
   @ParameterizedTest

@@ -27,6 +27,7 @@ class AdminArgumentsTest {
           topic list --regex * | not a regular expression
           group seek g | either --to or --shift-by
           group seek g --to end --shift-by 1 | either --to or --shift-by
+          group seek g --to @1738333800 | seconds
           group seek g --to yesterday | --to must be
           group seek g --to end --topic t: | orders:0,1
           user create a --mechanism plain | SCRAM-SHA-256 or
@@ -40,6 +41,10 @@ class AdminArgumentsTest {
           acl create --principal a --group g --operation write | none of these resources
           acl create --principal a --topic t --group g --producer | applies to a group
           acl create --principal a --topic t --producer --host db1 | IP address
+          acl create --deny-principal a --group g* --operation read | --prefix
+          acl create --deny-principal user:a --topic t --producer | case-sensitive
+          acl create --deny-principal spiffe://org/a --topic t --producer | starts with its type
+          acl create --deny-principal app-* --topic t --producer | not a wildcard
           acl list --operation reed | Unknown operation
           acl delete -y | Select the ACLs
           acl delete --principal a --prefix -y | --prefix needs

@@ -132,6 +132,7 @@ class CruiseControlReporterTest {
         Admin admin = Admin.create(client)) {
       Await.strictly(() -> log.lines().toString().contains("Cannot report metrics"));
       assertFalse(log.lines().toString().contains("guess"));
+      assertTrue(log.lines().toString().contains("broker at 127.0.0.1:"), log.lines()::toString);
       admin.createTopics(List.of(new NewTopic(TOPIC, 1, (short) 1))).all().get();
 
       config.put(KEYS + "reporter.sasl.jaas.config", plain + "username=\"cc\" password=\"right\";");

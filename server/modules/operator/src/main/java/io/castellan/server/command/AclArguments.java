@@ -105,14 +105,10 @@ final class AclArguments {
     require(
         !consumer || (!topics.isEmpty() && !groups.isEmpty()),
         "--consumer needs --topic and --group");
-    for (String topic : topics) {
-      require(
-          !topic.matches(".+\\*"),
-          "A * within a name is not a wildcard. Leave it out, and use --prefix");
-      if (!topic.equals("*")) {
-        TopicArguments.checkName(topic);
-      }
-    }
+    require(
+        resources.stream().noneMatch(each -> each.name().matches(".+\\*")),
+        "A * within a name is not a wildcard. Leave it out, and use --prefix");
+    topics.stream().filter(topic -> !topic.equals("*")).forEach(TopicArguments::checkName);
     for (String name : operations) {
       require(
           resources.stream().anyMatch(each -> AclRules.applies(operation(name), each.type())),
@@ -128,6 +124,13 @@ final class AclArguments {
   }
 
   private List<AclBinding> bindings(String name, Permission permission, Resource resource) {
+    // Brokers store any principal, and an ACL that matches no one would allow or deny nothing.
+    require(
+        principal(name).matches("(?s)(?!USER:)[A-Z]\\w*:.*"),
+        "A principal with a colon starts with its type, which is case-sensitive, as in User:alice");
+    require(
+        !principal(name).matches("User:.+\\*"),
+        "A * within a principal is not a wildcard. Name each user, or all with *");
     ResourceType type = resource.type();
     List<Operation> effective =
         operationsOn(type).stream().filter(each -> AclRules.applies(each, type)).toList();
@@ -205,7 +208,11 @@ final class AclArguments {
     transactionalIds.forEach(
         id -> all.add(new Resource(ResourceType.TRANSACTIONAL_ID, pattern, id)));
     tokens.forEach(id -> all.add(new Resource(ResourceType.DELEGATION_TOKEN, pattern, id)));
-    owners.forEach(name -> all.add(new Resource(ResourceType.USER, pattern, name)));
+    owners.forEach(
+        name ->
+            all.add(
+                new Resource(
+                    ResourceType.USER, pattern, name.equals("*") ? name : principal(name))));
     require(!prefix || !all.isEmpty(), "--prefix needs a resource with a name, such as --topic");
     if (cluster) {
       all.add(new Resource(ResourceType.CLUSTER, PatternType.LITERAL, NewAcls.CLUSTER_NAME));

@@ -5,13 +5,11 @@ import io.castellan.server.cli.Confirmation;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.TextTable;
 import io.castellan.server.kafkaclient.admin.AclBinding;
-import io.castellan.server.kafkaclient.admin.AclQuery;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.access.AclOperations;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
@@ -82,9 +80,13 @@ public final class AclCommand {
           !arguments.selectsAll(), "Select the ACLs, for example with --principal or --topic");
       Predicate<AclBinding> filter = arguments.filter(false);
       AdminSession session = options.open(call);
-      List<AclBinding> acls = new ArrayList<>(find(session, filter));
+      List<AclBinding> acls = find(session, filter);
       if (!acls.isEmpty()) {
         session.preview(table(acls));
+        acls.stream()
+            .map(AclOperations::riskOfDeleting)
+            .distinct()
+            .forEach(call.terminal()::notice);
         session.confirm(confirmation, "delete " + count(acls));
       } else if (!ifExists) {
         throw OperationException.notFound(
@@ -92,28 +94,18 @@ public final class AclCommand {
                 + session.cluster()
                 + ". A resource must be given as it was created, with or without --prefix.");
       }
-      // The cluster's ACLs go last, because they may be what allows this command. A denial goes
-      // after the permissions that it restricts.
-      acls.sort(
-          Comparator.comparing(
-                  (AclBinding acl) -> acl.resourceType() == AclBinding.ResourceType.CLUSTER)
-              .thenComparing(AclBinding::permission));
       List<AclBinding> deleted = new ArrayList<>();
-      for (AclBinding acl : acls) {
-        try {
-          new AclOperations(session.kafka(), session.barrier()).delete(acl);
-          deleted.add(acl);
-        } catch (OperationException e) {
-          session.fail(acl.describe() + ": " + e.getMessage());
-          break;
-        }
+      try {
+        new AclOperations(session.kafka(), session.barrier()).delete(acls, deleted::add);
+      } catch (OperationException e) {
+        session.fail(e.getMessage());
       }
       return finish(session, "Deleted", deleted);
     }
   }
 
   private static List<AclBinding> find(AdminSession session, Predicate<AclBinding> filter) {
-    return AclOperations.list(session.kafka(), AclQuery.ALL, session::fail)
+    return AclOperations.list(session.kafka(), null, null, session::fail)
         .orElseThrow(
             () ->
                 OperationException.conflict(

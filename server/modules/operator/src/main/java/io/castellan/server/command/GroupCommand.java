@@ -112,10 +112,11 @@ public final class GroupCommand {
     @Override
     public int run(Invocation call) throws IOException {
       AdminSession session = options.open(call);
+      GroupAdmin store = new KafkaGroupAdmin(session.kafka());
       boolean first = true;
       for (String id : ids) {
         try {
-          Result group = fetch(session, id);
+          Result group = fetch(session, store, id);
           if (!first) {
             session.say("");
           }
@@ -128,8 +129,8 @@ public final class GroupCommand {
       return session.finish();
     }
 
-    private static Result fetch(AdminSession session, String id) {
-      GroupAdmin.Snapshot snapshot = new KafkaGroupAdmin(session.kafka()).load(id);
+    private static Result fetch(AdminSession session, GroupAdmin store, String id) {
+      GroupAdmin.Snapshot snapshot = store.loadAvailable(id, session::fail);
       DescribedGroup described = snapshot.description();
       var progress = new GroupProgress(session.kafka(), snapshot, session::fail);
       return new Result(

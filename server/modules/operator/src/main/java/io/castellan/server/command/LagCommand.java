@@ -99,7 +99,9 @@ public final class LagCommand implements CommandAction {
       } catch (OperationException failure) {
         terminal.print("Cannot reach any broker: " + failure.getMessage());
       }
-      terminal.out().flush();
+      if (terminal.out().checkError()) { // It flushes, and finds a reader that has gone.
+        break;
+      }
       TimeUnit.SECONDS.sleep(watchIntervalSeconds);
     }
     return 0;

@@ -236,17 +236,25 @@ public final class TopicCommand {
           if (InternalTopics.isBrokers(name)) { // It would not get the config that its owner needs.
             TopicGuard.REMOTE.check(session.kafka(), name, "create");
           }
-          operations(session).create(name, partitions, replicas, plain);
-          session.changed("Created", "topic", name);
+          create(session, name, plain);
         } catch (OperationException e) {
-          if (ifNotExists && e.status() == HTTP_CONFLICT) {
-            session.unchanged(name, "Topic " + name + " already exists");
-          } else {
-            session.failed(name, e);
-          }
+          session.failed(name, e);
         }
       }
       return session.finishChanges();
+    }
+
+    private void create(AdminSession session, String name, Map<String, String> plain) {
+      try {
+        operations(session).create(name, partitions, replicas, plain);
+        session.changed("Created", "topic", name);
+      } catch (OperationException e) {
+        if (!ifNotExists || e.status() != HTTP_CONFLICT) {
+          throw e;
+        }
+        operations(session).requireUsable(name);
+        session.unchanged(name, "Topic " + name + " already exists");
+      }
     }
   }
 

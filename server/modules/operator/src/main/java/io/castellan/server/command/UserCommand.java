@@ -95,7 +95,7 @@ public final class UserCommand {
           present.isEmpty() ? "Created" : "Altered",
           "user",
           name,
-          () -> operations(session).setPasswords(passwords));
+          () -> operations(session).setPasswords(passwords, present));
       before.keySet().stream()
           .filter(each -> !chosen.contains(each))
           .forEach(each -> terminal.notice("The password for " + each + " stays as it was."));

@@ -7,7 +7,6 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclCalls;
-import io.castellan.server.kafkaclient.admin.AclQuery;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -24,7 +23,7 @@ public final class AclCopier {
   public static List<AclCreation> read(
       ClusterClient client, Predicate<String> topics, String side) {
     return client
-        .sendToAnyBroker(AclCalls.describe(AclQuery.ALL))
+        .sendToAnyBroker(AclCalls.describe(null, null))
         .orThrow("read the ACLs of the " + side)
         .stream()
         .filter(

@@ -35,6 +35,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests the lag tool against a broker that has share groups but cannot report their lag. */
 class LagOldBrokerTest {
@@ -75,6 +76,15 @@ class LagOldBrokerTest {
         "1 GROUP TOPIC LAG/consumer t 3/castellan: lag unavailable for group a-share:"
             + " UNSUPPORTED_VERSION",
         runTool());
+  }
+
+  @Test
+  @Timeout(30)
+  void watchEndsWhenItsReaderHasGone() {
+    Terminal terminal = Terminal.silent();
+    terminal.out().close();
+    var arguments = List.of("--bootstrap-server", "127.0.0.1:" + server.getLocalPort(), "--watch");
+    assertEquals(0, CommandRunner.run(new LagCommand(), arguments, terminal, Map.of()));
   }
 
   private static ApiVersions.Response.ApiVersion upTo(ApiKey api, int maxVersion) {

@@ -22,18 +22,17 @@ public final class AclCalls {
 
   private AclCalls() {}
 
-  /** Lists ACLs. A cluster without an authorizer reports {@code SECURITY_DISABLED}. */
-  public static KafkaCall<?, AdminResult<List<AclCreation>>> describe(AclQuery query) {
-    boolean covering = query.resourceName() != null && query.patternType() == null;
+  /**
+   * Lists ACLs. A cluster without an authorizer reports {@code SECURITY_DISABLED}.
+   *
+   * @param type null for all
+   * @param name selects the literal, prefixed and wildcard ACLs that apply to it; null for all
+   */
+  public static KafkaCall<?, AdminResult<List<AclCreation>>> describe(
+      AclBinding.@Nullable ResourceType type, @Nullable String name) {
+    byte typeCode = type == null ? ANY : type.code();
     var request =
-        new DescribeAcls.Request(
-            code(query.resourceType()),
-            query.resourceName(),
-            covering ? MATCH : code(query.patternType()),
-            query.principal(),
-            query.host(),
-            code(query.operation()),
-            code(query.permission()));
+        new DescribeAcls.Request(typeCode, name, name == null ? ANY : MATCH, null, null, ANY, ANY);
     return KafkaCall.of(request, DescribeAcls.Response.class)
         .since(MIN_VERSION)
         .map(AclCalls::acls);
@@ -50,32 +49,31 @@ public final class AclCalls {
                     .toList());
   }
 
-  /** Deletes exactly one ACL, and returns whether it existed. */
-  public static KafkaCall<?, AdminResult<Boolean>> delete(AclBinding acl) {
-    var filter =
-        new DeleteAcls.Request.Filter(
-            acl.resourceType().code(),
-            acl.resourceName(),
-            acl.patternType().code(),
-            acl.principal(),
-            acl.host(),
-            acl.operation().code(),
-            acl.permission().code());
-    return KafkaCall.of(new DeleteAcls.Request(List.of(filter)), DeleteAcls.Response.class)
+  /** Deletes exactly these ACLs, and returns in the same order whether each existed. */
+  public static KafkaCall<?, List<AdminResult<Boolean>>> delete(List<AclBinding> acls) {
+    var request = new DeleteAcls.Request(acls.stream().map(AclCalls::filter).toList());
+    return KafkaCall.of(request, DeleteAcls.Response.class)
         .since(MIN_VERSION)
-        .map(
-            response -> {
-              var result = response.filterResults().get(0);
-              AdminError error = AdminError.of(result.errorCode(), result.errorMessage());
-              for (var match : result.matchingAcls()) {
-                error = error.or(AdminError.of(match.errorCode(), match.errorMessage()));
-              }
-              return new AdminResult<>(!result.matchingAcls().isEmpty(), error);
-            });
+        .map(response -> response.filterResults().stream().map(AclCalls::existed).toList());
   }
 
-  private static byte code(AclBinding.@Nullable ProtocolEnum constant) {
-    return constant == null ? ANY : constant.code();
+  private static DeleteAcls.Request.Filter filter(AclBinding acl) {
+    return new DeleteAcls.Request.Filter(
+        acl.resourceType().code(),
+        acl.resourceName(),
+        acl.patternType().code(),
+        acl.principal(),
+        acl.host(),
+        acl.operation().code(),
+        acl.permission().code());
+  }
+
+  private static AdminResult<Boolean> existed(DeleteAcls.Response.FilterResult result) {
+    AdminError error = AdminError.of(result.errorCode(), result.errorMessage());
+    for (var match : result.matchingAcls()) {
+      error = error.or(AdminError.of(match.errorCode(), match.errorMessage()));
+    }
+    return new AdminResult<>(!result.matchingAcls().isEmpty(), error);
   }
 
   private static AdminResult<List<AclCreation>> acls(DescribeAcls.Response response) {

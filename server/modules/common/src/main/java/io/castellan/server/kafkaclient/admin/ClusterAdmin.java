@@ -106,18 +106,6 @@ public final class ClusterAdmin {
         "change " + (edits.size() == 1 ? edits.get(0).key() : "the config") + " of " + target);
   }
 
-  /** Creates ACLs, and throws the first failure. The others may then have been created. */
-  public void createAcls(List<AclBinding> acls) {
-    cluster
-        .sendToAnyBroker(AclCalls.create(acls.stream().map(AclBinding::encode).toList()))
-        .forEach(error -> error.check("create the ACL"));
-  }
-
-  /** Deletes an ACL, and returns whether it existed. */
-  public boolean deleteAcl(AclBinding acl) {
-    return cluster.sendToAnyBroker(AclCalls.delete(acl)).orThrow("delete the ACL");
-  }
-
   public List<ScramUser> scramUsers() {
     return cluster.sendToAnyBroker(ScramCalls.describe()).orThrow("list SCRAM users");
   }

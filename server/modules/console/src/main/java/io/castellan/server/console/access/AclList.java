@@ -3,7 +3,6 @@ package io.castellan.server.console.access;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.admin.AclBinding;
-import io.castellan.server.kafkaclient.admin.AclQuery;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.access.AclOperations;
 import java.util.LinkedHashSet;
@@ -40,10 +39,7 @@ public record AclList(
   static AclList fetch(UserSession session, AclSearch input) {
     Set<String> warnings = new LinkedHashSet<>();
     Optional<List<AclBinding>> all =
-        AclOperations.list(
-            session.kafka(),
-            AclQuery.covering(input.resourceType(), input.appliesTo()),
-            warnings::add);
+        AclOperations.list(session.kafka(), input.resourceType(), input.appliesTo(), warnings::add);
     String text = Objects.requireNonNullElse(input.search(), "").strip().toLowerCase(Locale.ROOT);
     List<AclBinding> acls =
         all.orElse(List.of()).stream()

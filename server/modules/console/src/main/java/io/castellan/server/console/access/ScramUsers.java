@@ -37,7 +37,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
 
   static String setPassword(UserSession session, NewPassword input) {
     new UserOperations(session.kafka(), session.kafka().briefBarrier())
-        .setPasswords(List.of(input));
+        .setPasswords(List.of(input), List.of());
     return "Set the " + input.mechanism() + " password.";
   }
 

@@ -5,7 +5,6 @@ import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclCalls;
-import io.castellan.server.kafkaclient.admin.AclQuery;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.KafkaAcl;
 import io.castellan.server.ops.OperationException;
@@ -97,7 +96,7 @@ final class KafkaAclLoader implements AutoCloseable {
 
   /** Returns null if the client may not describe ACLs. */
   private static @Nullable List<KafkaAcl> describe(KafkaClusterClient kafka) {
-    var found = kafka.sendToAnyBroker(AclCalls.describe(AclQuery.ALL));
+    var found = kafka.sendToAnyBroker(AclCalls.describe(null, null));
     if (found.error().is(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)) {
       return null;
     }

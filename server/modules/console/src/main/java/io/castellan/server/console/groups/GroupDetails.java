@@ -82,10 +82,11 @@ public record GroupDetails(
 
   static GroupDetails fetch(
       GroupAdminFactory stores, ConsumeRates rates, UserSession session, Selection input) {
-    GroupAdmin.Snapshot snapshot = stores.open(session, input.address()).load(input.address().id());
+    Set<String> warnings = new LinkedHashSet<>();
+    GroupAdmin.Snapshot snapshot =
+        stores.open(session, input.address()).loadAvailable(input.address().id(), warnings::add);
     ListedGroup group = snapshot.group();
     DescribedGroup description = snapshot.description();
-    Set<String> warnings = new LinkedHashSet<>();
     var progress = new GroupProgress(session.kafka(), snapshot, warnings::add);
     List<PartitionId> all = progress.partitions();
     List<PartitionId> selected = new ArrayList<>(all);

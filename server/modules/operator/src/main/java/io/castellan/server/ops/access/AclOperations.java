@@ -1,23 +1,30 @@
 package io.castellan.server.ops.access;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.kafkaclient.admin.AclBinding;
+import io.castellan.server.kafkaclient.admin.AclBinding.ResourceType;
 import io.castellan.server.kafkaclient.admin.AclCalls;
-import io.castellan.server.kafkaclient.admin.AclQuery;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.KafkaErrorTranslator;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Lists, creates and deletes ACLs. A change returns when the brokers show it. */
 public record AclOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
   public static final String DENIAL_RISK =
       "A denial overrides every ACL that allows the operation. Only super users are exempt.";
+
+  private static final int ACLS_PER_REQUEST = 1_000;
 
   private static final Comparator<AclBinding> ORDER =
       Comparator.comparing(AclBinding::principal)
@@ -28,10 +35,16 @@ public record AclOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
           .thenComparing(AclBinding::permission)
           .thenComparing(AclBinding::host);
 
-  /** Returns ACLs by principal and resource, or nothing if the cluster has no authorizer. */
+  /**
+   * Returns ACLs by principal and resource, or nothing if the cluster has no authorizer. The type
+   * and name are those of {@link AclCalls#describe}.
+   */
   public static Optional<List<AclBinding>> list(
-      KafkaClusterClient kafka, AclQuery query, Consumer<String> onOmitted) {
-    var result = kafka.sendToAnyBroker(AclCalls.describe(query));
+      KafkaClusterClient kafka,
+      @Nullable ResourceType type,
+      @Nullable String name,
+      Consumer<String> onOmitted) {
+    var result = kafka.sendToAnyBroker(AclCalls.describe(type, name));
     if (result.error().is(ErrorCode.SECURITY_DISABLED)) {
       return Optional.empty();
     }
@@ -52,20 +65,59 @@ public record AclOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   /** Sends one request, because the first ACL may take away the right to create the others. */
   public void create(List<AclBinding> acls) {
-    kafka.change(admin -> admin.createAcls(acls));
-    acls.forEach(acl -> await(acl, true));
-  }
-
-  public void delete(AclBinding acl) {
-    if (!kafka.ask(admin -> admin.deleteAcl(acl))) {
-      throw OperationException.notFound("There is no such ACL. It may have been deleted already.");
+    var errors =
+        kafka.sendToAnyBroker(AclCalls.create(acls.stream().map(AclBinding::encode).toList()));
+    long created = errors.stream().filter(error -> !error.failed()).count();
+    for (int i = 0; i < acls.size(); i++) {
+      String which =
+          created == 0
+              ? ""
+              : " %s, although %s of %s were created"
+                  .formatted(acls.get(i).describe(), created, acls.size());
+      KafkaErrorTranslator.check(errors.get(i), "create the ACL" + which);
     }
-    await(acl, false);
+    await(acls, true);
   }
 
-  private void await(AclBinding acl, boolean exists) {
+  /**
+   * Deletes ACLs until a request fails. Denials go after the permissions that they restrict. The
+   * cluster's ACLs go last and together, because one of them may allow the deletion.
+   *
+   * @param onDeleted receives each ACL that was deleted, and none that was already gone
+   */
+  public void delete(List<AclBinding> acls, Consumer<AclBinding> onDeleted) {
+    Map<Integer, List<AclBinding>> steps = new TreeMap<>();
+    for (AclBinding acl : acls) {
+      int step =
+          acl.resourceType() == ResourceType.CLUSTER
+              ? 2
+              : acl.permission() == AclBinding.Permission.DENY ? 1 : 0;
+      steps.computeIfAbsent(step, key -> new ArrayList<>()).add(acl);
+    }
+    for (List<AclBinding> step : steps.values()) {
+      RequestBatches.of(step, ACLS_PER_REQUEST).forEach(batch -> deleteBatch(batch, onDeleted));
+    }
+  }
+
+  private void deleteBatch(List<AclBinding> acls, Consumer<AclBinding> onDeleted) {
+    var results = kafka.sendToAnyBroker(AclCalls.delete(acls));
+    for (int i = 0; i < acls.size(); i++) {
+      if (results.get(i).value() && !results.get(i).error().failed()) {
+        onDeleted.accept(acls.get(i));
+      }
+    }
+    results.forEach(result -> KafkaErrorTranslator.check(result.error(), "delete the ACL"));
+    await(acls, false);
+  }
+
+  private void await(List<AclBinding> acls, boolean exist) {
+    var names = acls.stream().map(AclBinding::resourceName).distinct().toList();
     barrier.await(
-        AclCalls.describe(AclQuery.exactly(acl)),
-        found -> found.error().failed() || found.value().isEmpty() != exists);
+        AclCalls.describe(null, names.size() == 1 ? names.get(0) : null),
+        found -> {
+          var shown = new HashSet<>(found.value());
+          return found.error().failed()
+              || acls.stream().allMatch(acl -> shown.contains(acl.encode()) == exist);
+        });
   }
 }

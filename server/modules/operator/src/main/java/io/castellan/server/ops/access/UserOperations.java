@@ -24,18 +24,44 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
         .toList();
   }
 
-  /** Sets one user's password for some mechanisms. */
-  public void setPasswords(List<NewPassword> passwords) {
+  /**
+   * Sets one user's password for some mechanisms.
+   *
+   * @param present the user's credentials, as far as the caller wants to wait for their replacement
+   */
+  public void setPasswords(List<NewPassword> passwords, List<ScramUser> present) {
     changeEach(
         passwords,
         NewPassword::mechanism,
         each -> {
           int iterations =
               Objects.requireNonNullElse(each.iterations(), NewPassword.MIN_ITERATIONS);
-          ScramHash hash = NewPassword.hashOf(each.mechanism());
-          kafka.change(admin -> admin.setPassword(each.name(), hash, each.password(), iterations));
-          await(users -> users.contains(new ScramUser(each.name(), each.mechanism(), iterations)));
+          // Brokers show only the iterations, so another number must mark the new password's
+          // arrival.
+          if (present.contains(new ScramUser(each.name(), each.mechanism(), iterations))) {
+            set(each, iterations == NewPassword.MIN_ITERATIONS ? iterations + 1 : iterations - 1);
+            try {
+              set(each, iterations);
+            } catch (OperationException e) {
+              throw new OperationException(
+                  e.status(),
+                  e.getMessage()
+                      + " The new password is already valid for "
+                      + each.mechanism()
+                      + ".");
+            }
+          } else {
+            set(each, iterations);
+          }
         });
+  }
+
+  private void set(NewPassword password, int iterations) {
+    ScramHash hash = NewPassword.hashOf(password.mechanism());
+    kafka.change(
+        admin -> admin.setPassword(password.name(), hash, password.password(), iterations));
+    await(
+        users -> users.contains(new ScramUser(password.name(), password.mechanism(), iterations)));
   }
 
   public void delete(String name, List<String> mechanisms) {

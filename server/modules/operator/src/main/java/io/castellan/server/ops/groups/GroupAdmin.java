@@ -79,6 +79,11 @@ public interface GroupAdmin {
    */
   Snapshot load(String id);
 
+  /** Like {@link #load}, but reports and leaves out a partition whose offset cannot be read. */
+  default Snapshot loadAvailable(String id, Consumer<String> onOmitted) {
+    return load(id);
+  }
+
   /** Like {@link #load}, but returns null for a group that is known not to exist. */
   default @Nullable Snapshot loadIfExists(String id) {
     try {

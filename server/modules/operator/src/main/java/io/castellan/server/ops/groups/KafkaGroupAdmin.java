@@ -16,20 +16,25 @@ import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
  * Accesses the groups that Kafka's group coordinators manage, as opposed to those stored in
- * ZooKeeper.
+ * ZooKeeper. One instance serves one command or request.
  */
 public final class KafkaGroupAdmin implements GroupAdmin {
   private static final String OFFSETS_TOPIC = "__consumer_offsets";
 
   private final KafkaClusterClient kafka;
+
+  /** The groups that were listed but not loaded, so that loading many takes one listing. */
+  private final Map<String, ListedGroup> listed = new HashMap<>();
 
   public KafkaGroupAdmin(KafkaClusterClient kafka) {
     this.kafka = kafka;
@@ -37,9 +42,10 @@ public final class KafkaGroupAdmin implements GroupAdmin {
 
   @Override
   public List<ListedGroup> list(Consumer<String> onFailure) {
+    Metadata.Response metadata = kafka.metadata(List.of(OFFSETS_TOPIC));
     List<Integer> brokers =
-        kafka.metadata(List.of()).brokers().stream().map(Metadata.Response.Broker::nodeId).toList();
-    if (hasOfflineCoordinator()) {
+        metadata.brokers().stream().map(Metadata.Response.Broker::nodeId).toList();
+    if (hasOfflinePartition(metadata)) {
       onFailure.accept(
           "A partition of " + OFFSETS_TOPIC + " has no leader, so its groups are not available.");
     }
@@ -55,8 +61,8 @@ public final class KafkaGroupAdmin implements GroupAdmin {
         .toList();
   }
 
-  private boolean hasOfflineCoordinator() {
-    return kafka.metadata(List.of(OFFSETS_TOPIC)).topics().stream()
+  private static boolean hasOfflinePartition(Metadata.Response metadata) {
+    return metadata.topics().stream()
         .flatMap(topic -> topic.partitions().stream())
         .anyMatch(partition -> partition.leaderId() < 0);
   }
@@ -108,19 +114,29 @@ public final class KafkaGroupAdmin implements GroupAdmin {
 
   @Override
   public Snapshot load(String id) {
+    return loadAvailable(
+        id,
+        message -> {
+          throw OperationException.unavailable(message);
+        });
+  }
+
+  @Override
+  public Snapshot loadAvailable(String id, Consumer<String> onOmitted) {
     ListedGroup group = find(id);
     ConsumerGroupDescriber.Result result =
         kafka
             .send(group.coordinatorId(), ConsumerGroupDescriber.of(group.type(), List.of(id)))
             .get(0);
     KafkaErrorTranslator.check(result.errorCode(), null, "describe group " + id);
-    Map<PartitionId, Position> offsets = new HashMap<>();
-    forEachOffsets(
-        List.of(group),
-        (groupId, positions) -> offsets.putAll(positions),
-        failure -> {
-          throw OperationException.unavailable(failure.message());
-        });
+    Map<String, Map<PartitionId, Position>> fetched = new HashMap<>();
+    Set<String> failures = new LinkedHashSet<>();
+    forEachOffsets(List.of(group), fetched::put, failure -> failures.add(failure.message()));
+    Map<PartitionId, Position> offsets = fetched.get(id);
+    if (offsets == null) {
+      throw OperationException.unavailable(String.join(" ", failures));
+    }
+    failures.forEach(onOmitted);
     return new Snapshot(group, result.description(), offsets);
   }
 
@@ -130,10 +146,12 @@ public final class KafkaGroupAdmin implements GroupAdmin {
    */
   private ListedGroup find(String id) {
     List<String> failures = new ArrayList<>();
-    for (ListedGroup group : list(failures::add)) {
-      if (group.id().equals(id)) {
-        return group;
-      }
+    if (!listed.containsKey(id)) {
+      list(failures::add).forEach(group -> listed.put(group.id(), group));
+    }
+    ListedGroup group = listed.remove(id);
+    if (group != null) {
+      return group;
     }
     // The group is not listed. Send DescribeGroups to find out whether it is missing or an ACL
     // hides it. Any broker can check the ACLs, even if it is not the group's coordinator.

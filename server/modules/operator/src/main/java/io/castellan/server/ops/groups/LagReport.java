@@ -9,7 +9,9 @@ import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,10 +27,12 @@ public record LagReport(List<Entry> entries, List<GroupFailure> failures) {
   public static LagReport fetch(KafkaClusterClient kafka, @Nullable String only) {
     List<GroupFailure> failures = new ArrayList<>();
     var positions = positions(new KafkaGroupAdmin(kafka), only, failures);
-    var ends = new TopicEndOffsets(kafka, reportedBelow -> {});
+    List<String> causes = new ArrayList<>();
+    var ends = new TopicEndOffsets(kafka, causes::add);
     ends.load(
         positions.values().stream().flatMap(own -> own.keySet().stream()).map(PartitionId::topic));
     List<Entry> entries = new ArrayList<>();
+    Set<PartitionId> leaderless = new TreeSet<>();
     for (var group : positions.entrySet()) {
       group
           .getValue()
@@ -38,7 +42,7 @@ public record LagReport(List<Entry> entries, List<GroupFailure> failures) {
                 if (log != null) {
                   entries.add(new Entry(group.getKey(), id, position, log));
                 } else if (ends.exists(id)) {
-                  failures.add(failure(id.toString(), ErrorCode.LEADER_NOT_AVAILABLE));
+                  leaderless.add(id);
                 } else if (position.isCommitted() && ends.error(id.topic()) != ErrorCode.NONE) {
                   // A mere assignment may name an invalid topic, or one that the user may not
                   // describe.
@@ -46,6 +50,12 @@ public record LagReport(List<Entry> entries, List<GroupFailure> failures) {
                 }
               });
     }
+    leaderless.forEach(id -> failures.add(failure(id.toString(), ErrorCode.LEADER_NOT_AVAILABLE)));
+    causes.removeIf(cause -> leaderless.isEmpty() || cause.equals(TopicEndOffsets.INCOMPLETE));
+    causes.forEach(
+        cause ->
+            failures.add(
+                failure("some partitions (" + cause + ")", ErrorCode.LEADER_NOT_AVAILABLE)));
     return new LagReport(entries, failures);
   }
 

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * fetched only once.
  */
 final class TopicEndOffsets {
+  static final String INCOMPLETE =
+      "Some partitions have no available leader, so their lag is not included.";
+
   private final KafkaClusterClient kafka;
   private final Consumer<String> onFailure;
   private final Map<String, Metadata.Response.Topic> topics = new HashMap<>();
@@ -46,7 +49,7 @@ final class TopicEndOffsets {
             PartitionOffsetLookup.fetch(kafka, fetched, TopicCalls.EARLIEST, onFailure),
             PartitionOffsetLookup.fetch(kafka, fetched, TopicCalls.LATEST, onFailure));
     if (ranges.size() < fetched.stream().mapToInt(topic -> topic.partitions().size()).sum()) {
-      onFailure.accept("Some partitions have no available leader, so their lag is not included.");
+      onFailure.accept(INCOMPLETE);
     }
     logs.putAll(ranges);
   }

@@ -3,7 +3,6 @@ package io.castellan.server.ops.health;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclCalls;
-import io.castellan.server.kafkaclient.admin.AclQuery;
 import io.castellan.server.kafkaclient.admin.TransactionCalls;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.HashSet;
@@ -43,7 +42,7 @@ final class Visibility {
 
   private static boolean seesAll(
       KafkaClusterClient kafka, AclBinding.ResourceType type, Predicate<List<String>> mayDescribe) {
-    var acls = kafka.sendToAnyBroker(AclCalls.describe(AclQuery.covering(type, null)));
+    var acls = kafka.sendToAnyBroker(AclCalls.describe(type, null));
     if (acls.error().failed()) {
       return acls.error().is(ErrorCode.SECURITY_DISABLED);
     }

@@ -12,6 +12,7 @@ import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.kafkaclient.admin.TopicDraft;
+import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ConfigUnits;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
@@ -43,6 +44,23 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
             withoutUnits(config));
     kafka.change(admin -> admin.createTopic(topic));
     awaitPartitions(name, Math.max(1, topic.partitions()));
+  }
+
+  /**
+   * Throws unless a topic whose name is taken can be used. With ZooKeeper, a deleted topic keeps
+   * its name until all its brokers have deleted it.
+   */
+  public void requireUsable(String name) {
+    var exists =
+        metadata(name)
+            .map(topic -> topic.errorCode() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code());
+    kafka.briefBarrier().await(exists, shown -> shown); // Another client may just have created it.
+    if (!kafka.sendToAnyBroker(exists)) {
+      throw OperationException.conflict(
+          "The name "
+              + name
+              + " is taken, but the brokers do not show the topic. It may still be being deleted, which needs all its brokers.");
+    }
   }
 
   /** Raises the number of partitions to a total. */

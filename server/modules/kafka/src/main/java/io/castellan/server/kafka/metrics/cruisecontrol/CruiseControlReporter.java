@@ -9,6 +9,7 @@ import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
@@ -108,6 +109,13 @@ public final class CruiseControlReporter implements AutoCloseable {
     this.topic = new MetricsTopic(settings, new ClusterClient(() -> servers, connector));
   }
 
+  /** Only the cause names the broker that has refused a login, and why. */
+  private static String reason(RuntimeException failure) {
+    return failure.getCause() instanceof BrokerException cause
+        ? "The " + cause.getMessage() + "."
+        : String.valueOf(failure.getMessage());
+  }
+
   /** Finds the errors in the config that show without contacting a server. */
   public static void check(Settings config) {
     KafkaClientSecurityConfig security = CruiseControlSettings.of(config).security();
@@ -172,7 +180,7 @@ public final class CruiseControlReporter implements AutoCloseable {
         log.warn(
             "Cannot create or update Cruise Control's metrics topic. {} Check {}topic.* topic={}"
                 + " failures={}",
-            e.getMessage(),
+            reason(e),
             CruiseControlSettings.PREFIX,
             settings.topic(),
             creationFailures);
@@ -200,7 +208,7 @@ public final class CruiseControlReporter implements AutoCloseable {
         log.warn(
             "Cannot report metrics to Cruise Control; retrying. {} Check that the topic exists,"
                 + " and the address and login in {}* topic={}",
-            e.getMessage(),
+            reason(e),
             CruiseControlSettings.CLIENT_PREFIX,
             settings.topic());
       }
