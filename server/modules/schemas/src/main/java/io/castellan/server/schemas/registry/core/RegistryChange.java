@@ -1,5 +1,7 @@
 package io.castellan.server.schemas.registry.core;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +19,13 @@ public record RegistryChange<T>(List<RegistryChange.Entry> records, boolean grow
   /** A record that every registry ignores. */
   public static final Entry NOOP = new Entry(new Key(Key.Type.NOOP, "", 0).bytes(), null);
 
-  /** Ignored too, but it has a value and a key of its own, so compaction keeps the latest. */
+  /**
+   * Ignored too, but it has a value and a key of its own, so compaction keeps the latest. The key
+   * differs only by a space, because older releases of Confluent's registry cannot parse a NOOP
+   * with a subject.
+   */
   public static final Entry SEQUENCE =
-      new Entry(new Key(Key.Type.NOOP, "__castellan_sequence", 0).bytes(), new byte[] {'{', '}'});
+      new Entry("{\"keytype\":\"NOOP\", \"magic\":0}".getBytes(UTF_8), "{}".getBytes(UTF_8));
 
   public static <T> RegistryChange<T> none(T result) {
     return new RegistryChange<>(List.of(), false, result);

@@ -11,6 +11,7 @@ import io.castellan.server.heap.LoadGuard;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.schemas.registry.core.RegistryChange;
 import io.castellan.server.schemas.registry.core.RegistryException;
 import io.castellan.server.schemas.registry.core.RegistryState;
 import io.netty.buffer.ByteBuf;
@@ -244,10 +245,14 @@ final class SchemasFollower implements AutoCloseable {
         batches.ensureValid();
         boolean legacy = batches.magic() < RecordBatch.MAGIC;
         boolean sequenced = !legacy && batches.batch().producerId() == WriteSequence.PRODUCER_ID;
+        // Release 0.4 ignores the sequence. Only a conditional append excludes its writes.
+        if (sequence != null && !sequenced && snapshot != null && topic.isStandalone()) {
+          foreignWriteMs = clock.monotonicMs();
+        }
         if (legacy || !batches.batch().isControl()) {
           for (reader.open(batches); reader.next(); ) {
             if (reader.record().offset() >= position) {
-              apply(reader.record(), sequenced);
+              apply(reader.record());
             }
           }
         }
@@ -263,8 +268,11 @@ final class SchemasFollower implements AutoCloseable {
     }
   }
 
-  private void apply(Record record, boolean sequenced) {
-    boolean foreign = !sequenced;
+  private void apply(Record record) {
+    ByteBuf stored = record.key();
+    byte[] key = stored == null ? new byte[0] : ByteBufUtil.getBytes(stored);
+    // That record may lack the header, and in a mirror it lacks the producer id too.
+    boolean foreign = !Arrays.equals(key, RegistryChange.SEQUENCE.key());
     for (RecordHeader header : record.headers()) {
       if (header.key().equals(SchemasTopic.WRITER_HEADER)) {
         foreign = false;
@@ -273,17 +281,11 @@ final class SchemasFollower implements AutoCloseable {
         }
       }
     }
-    // A release that ignores the sequence is no more excluded by it than another program is.
-    if ((foreign || (sequence != null && !sequenced)) && snapshot != null) {
+    if (foreign && snapshot != null) {
       foreignWriteMs = clock.monotonicMs();
     }
-    ByteBuf key = record.key();
     ByteBuf value = record.value();
-    String problem =
-        state.apply(
-            key == null ? new byte[0] : ByteBufUtil.getBytes(key),
-            value == null ? null : ByteBufUtil.getBytes(value),
-            foreign);
+    String problem = state.apply(key, value == null ? null : ByteBufUtil.getBytes(value), foreign);
     if (problem != null) {
       long count = skippedRecords + 1;
       skippedRecords = count;

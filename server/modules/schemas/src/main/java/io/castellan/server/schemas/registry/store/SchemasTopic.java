@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +59,13 @@ final class SchemasTopic implements AutoCloseable {
   private static final List<String> CASTELLAN_KEYS =
       List.of(CopyAppend.VERSION_KEY, "castellan.connected.clients");
 
+  private static final Set<ErrorCode> OVERTAKEN =
+      Set.of(
+          ErrorCode.OFFSET_OUT_OF_RANGE,
+          ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+          ErrorCode.DUPLICATE_SEQUENCE_NUMBER,
+          ErrorCode.INVALID_PRODUCER_EPOCH);
+
   /** A request got no response in time. */
   static final class Timeout extends IOException {
     private static final long serialVersionUID = 1L;
@@ -69,6 +77,9 @@ final class SchemasTopic implements AutoCloseable {
 
   final String name;
   private final StoreCluster cluster;
+
+  /** How to begin a sequence in a log that has none. */
+  private volatile WriteSequence opening = WriteSequence.FIRST;
 
   SchemasTopic(String name, StoreCluster cluster) {
     this.name = name;
@@ -87,6 +98,10 @@ final class SchemasTopic implements AutoCloseable {
   /** Returns the log directories of this node's broker, if it has one. */
   List<Path> directories() throws IOException {
     return cluster.directories();
+  }
+
+  boolean isStandalone() throws IOException {
+    return cluster.localBroker().isEmpty();
   }
 
   private int leader() throws IOException {
@@ -176,15 +191,24 @@ final class SchemasTopic implements AutoCloseable {
     int leader = leader();
     boolean conditional = appendsConditionally(leader);
     // Conditional appends do not continue the sequence until it has begun.
+    boolean opens = !conditional && sequence == null;
+    WriteSequence first = opening;
     ByteBuf batch =
-        conditional || sequence != null
-            ? encode(records, writeId, sequence, conditional)
-            : encode(List.of(), START, WriteSequence.FIRST, false);
+        opens
+            ? encode(List.of(), START, first, false)
+            : encode(records, writeId, sequence, conditional);
     var response = produce(leader, conditional ? ConditionalAppend.at(offset, batch) : batch);
     if (sequence != null && response.errorCode() == ErrorCode.UNKNOWN_PRODUCER_ID.code()) {
       response = produce(leader, encode(List.of(), START, sequence.restarted(), false));
     }
-    switch (ErrorCode.forCode(response.errorCode())) {
+    ErrorCode error = ErrorCode.forCode(response.errorCode());
+    if (opens && (error == ErrorCode.NONE || OVERTAKEN.contains(error))) {
+      opening = first.restarted(); // The leader knows this epoch, even if its log loses the batch.
+    }
+    if (OVERTAKEN.contains(error)) {
+      throw new IOException("other writes to it came first");
+    }
+    switch (error) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE ->
           throw new RegistryException(
               RegistryException.TOO_LARGE, "The schema exceeds max.message.bytes of topic " + name);
@@ -202,8 +226,6 @@ final class SchemasTopic implements AutoCloseable {
       case POLICY_VIOLATION ->
           throw new RegistryException(
               RegistryException.STORE_FAILED, String.valueOf(response.errorMessage()));
-      case OFFSET_OUT_OF_RANGE, OUT_OF_ORDER_SEQUENCE_NUMBER, INVALID_PRODUCER_EPOCH ->
-          throw new IOException("other writes to it came first");
       default -> check(response.errorCode());
     }
   }

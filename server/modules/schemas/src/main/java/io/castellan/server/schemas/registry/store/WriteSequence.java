@@ -13,7 +13,10 @@ import io.castellan.kafka.protocol.record.RecordBatch;
  * <p>Each batch ends with {@link RegistryChange#SEQUENCE}, so compaction keeps the last one, and
  * all readers agree on the number. A leader that has forgotten an idle producer accepts any number
  * (KIP-360), but again only once. A stale batch can thus be appended only if its writer pauses,
- * between reading and writing, for longer than {@code producer.id.expiration.ms}.
+ * between reading and writing, for longer than {@code producer.id.expiration.ms}. The leader counts
+ * that time from the last batch's timestamp, so a writer's slow clock shortens it.
+ *
+ * <p>A mirror or a restore drops producer ids, so the sequence begins anew in a copy.
  */
 record WriteSequence(short epoch, int next) {
   /**
@@ -29,7 +32,11 @@ record WriteSequence(short epoch, int next) {
         batch.producerEpoch(), RecordBatch.incrementSequence(batch.lastSequence(), 1));
   }
 
-  /** Before Kafka 2.5, a leader that has forgotten a producer accepts only the number 0. */
+  /**
+   * Begins a new epoch, for a leader that has forgotten the producer and then accepts only the
+   * number 0 (before Kafka 2.5), or that remembers batches which its log has lost. That is always
+   * safe if the batch changes nothing: it only fences the writers that have not read it.
+   */
   WriteSequence restarted() {
     return new WriteSequence((short) (epoch + 1), 0);
   }

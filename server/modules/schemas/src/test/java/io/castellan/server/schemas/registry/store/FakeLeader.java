@@ -16,6 +16,7 @@ import io.castellan.kafka.protocol.record.EntryReader;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
@@ -168,11 +169,15 @@ final class FakeLeader implements KafkaSender {
   }
 
   void appendForeign() {
+    appendWithoutProducer(RegistryChange.NOOP, List.of());
+  }
+
+  void appendWithoutProducer(RegistryChange.Entry record, List<RecordHeader> headers) {
     ByteBuf batch = Unpooled.buffer();
     new RecordBatchBuilder(batch)
         .baseOffset(end(epoch))
         .leaderEpoch(epoch)
-        .append(0, RegistryChange.NOOP.key(), null)
+        .append(0, record.key(), record.value(), headers)
         .finish();
     batches.add(batch);
   }

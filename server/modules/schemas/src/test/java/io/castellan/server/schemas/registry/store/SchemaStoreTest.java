@@ -3,11 +3,13 @@ package io.castellan.server.schemas.registry.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.config.SchemaRegistryConfig.Policy;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.json.JsonMappers;
@@ -23,6 +25,7 @@ import io.castellan.testing.Seeds;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -174,6 +177,52 @@ class SchemaStoreTest {
 
     assertRefused("at the same time", () -> register(first, "BB"));
     assertRefused("in the last 30 seconds", () -> register(first, "CCC"));
+  }
+
+  private SchemaStore standalone() {
+    return new SchemaStore("_schemas", "group", Policy.DEFAULT, leader.remote(), budget, clock);
+  }
+
+  @Test
+  void mirrorOfAStandaloneRegistryCanBeWrittenAtOnce() {
+    first.refresh();
+    leader.appendWithoutProducer(RegistryChange.SEQUENCE, List.of());
+    assertEquals(1, register(first, "A"));
+  }
+
+  @Test
+  void onlyAStandaloneRegistryStandsBackForAnOlderRelease() {
+    SchemaStore standalone = standalone();
+    register(standalone, "A");
+    first.refresh();
+    leader.appendWithoutProducer(
+        RegistryChange.NOOP,
+        List.of(new RecordHeader(SchemasTopic.WRITER_HEADER, SchemasTopic.START)));
+
+    assertEquals(2, register(first, "BB"));
+    assertRefused("in the last 30 seconds", () -> register(standalone, "CCC"));
+  }
+
+  @Test
+  void sequenceBeginsAgainIfOnlyTheLeaderRemembersIt() {
+    for (int round = 0; round < 3; round++) {
+      SchemaStore restarted = standalone();
+      run(
+          restarted,
+          state -> {
+            clock.advanceMs(1_000);
+            return new RegistryChange<>(List.of(RegistryChange.NOOP), false, true);
+          });
+      assertEquals(1, register(restarted, "A"));
+      leader.batches.clear();
+    }
+  }
+
+  @Test
+  void sequenceRecordIsAPlainNoopThatOthersDoNotCompactAway() {
+    byte[] key = RegistryChange.SEQUENCE.key();
+    assertEquals(RegistryJson.parse(RegistryChange.NOOP.key()), RegistryJson.parse(key));
+    assertFalse(Arrays.equals(RegistryChange.NOOP.key(), key));
   }
 
   /**
