@@ -3,15 +3,19 @@ package io.castellan.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.commandtree.CommandRun;
 import io.castellan.server.commandtree.CommandTree;
+import io.castellan.server.main.KafkaTools;
 import io.castellan.server.ops.ApiJson;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PipedInputStream;
@@ -30,12 +34,15 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -245,6 +252,89 @@ class RecordCommandsTest {
   }
 
   @Test
+  void registrysTopicIsRecognizedByItsRecords() throws Exception {
+    create("renamed", 1, Map.of("cleanup.policy", "compact"));
+    ok("{\"keytype\":\"NOOP\",\"magic\":0}=\n", "produce renamed --key-separator =");
+    exits(1, "could lose its schemas", "a:b\n", "produce renamed -K :");
+    assertEquals(1, read("renamed").size());
+  }
+
+  @Test
+  void signalEndsProduceWithACountAndWithoutAPartialLine() throws Exception {
+    create("signal", 1, Map.of());
+    List<String> command =
+        new ArrayList<>(
+            List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                KafkaTools.class.getName()));
+    command.addAll(List.of(words("produce signal")));
+    Process process = new ProcessBuilder(command).start();
+    try {
+      type(process.getOutputStream(), "one\ntwo\nthr");
+      ok("", "consume signal -n 2");
+      process.toHandle().destroy();
+      String report = text(process.getErrorStream().readAllBytes());
+      assertTrue(report.contains("Line 3: The command was interrupted. Sent 2 records"), report);
+      assertNotEquals(0, process.waitFor());
+      assertEquals(2, read("signal").size());
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  @Test
+  void runningCommandsFindNewPartitionsAndFailWhenTheTopicIsDeleted() throws Exception {
+    create("changing", 1, Map.of());
+    var printed = new ByteArrayOutputStream();
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try (var pipe = new PipedOutputStream()) {
+      var in = new PipedInputStream(pipe);
+      var producing =
+          threads.submit(() -> run(in, OutputStream.nullOutputStream(), "produce changing -K :"));
+      var consuming =
+          threads.submit(
+              () ->
+                  run(
+                      InputStream.nullInputStream(),
+                      printed,
+                      "consume changing --print partition"));
+      type(pipe, "a:\n");
+      Await.until("the first record", Duration.ofSeconds(60), () -> printed.size() > 0);
+
+      admin.createPartitions(Map.of("changing", NewPartitions.increaseTo(2))).all().get();
+      assertEquals(1, BuiltInPartitioner.partitionForKey(new byte[] {'d'}, 2));
+      Await.until(
+          "a record in the new partition",
+          Duration.ofSeconds(60),
+          () -> {
+            type(pipe, "d:\n");
+            return printed.toString(UTF_8).contains("1");
+          });
+
+      admin.deleteTopics(List.of("changing")).all().get();
+      assertEquals(1, consuming.get());
+      type(pipe, "a:\n");
+      assertEquals(1, producing.get());
+      assertFalse(admin.listTopics().names().get().contains("changing"));
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+
+  /** Writes to a command's input, unless the command has ended. */
+  private static void type(OutputStream pipe, String text) {
+    try {
+      pipe.write(text.getBytes(UTF_8));
+      pipe.flush();
+    } catch (IOException ended) {
+      // The caller checks the outcome.
+    }
+  }
+
+  @Test
   void rangesAndFiltersSelectRecords() throws Exception {
     create("range", 2, Map.of());
     try (var producer = producer(Map.of())) {
@@ -435,6 +525,7 @@ class RecordCommandsTest {
       strings = {
         "produce a/b",
         "produce __consumer_offsets",
+        "produce _schemas",
         "produce t -H a",
         "produce t -k a --json",
         "produce t --key-format schema",

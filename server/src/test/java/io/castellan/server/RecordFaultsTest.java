@@ -35,6 +35,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -104,7 +105,9 @@ class RecordFaultsTest {
     for (int seed = 0; seed < Seeds.count(2); seed++) {
       survivesFaults(cluster, admin, seed);
     }
-    countsAfterAnOutage(cluster, admin);
+    countsAfterAnOutage(cluster, admin, "outage", false);
+    cuts.set(0);
+    countsAfterAnOutage(cluster, admin, "interrupted", true);
   }
 
   private void survivesFaults(KraftTestCluster cluster, Admin admin, int seed) throws Exception {
@@ -156,28 +159,43 @@ class RecordFaultsTest {
         topic);
   }
 
-  private void countsAfterAnOutage(KraftTestCluster cluster, Admin admin) throws Exception {
-    create(admin, "outage");
-    String report =
-        run(
-            1,
-            input(
-                step -> {
-                  if (step == 5) {
-                    Await.until(
-                        "some records",
-                        Duration.ofSeconds(60),
-                        () -> !stored(cluster, "outage").isEmpty());
-                    cuts.set(Integer.MAX_VALUE);
-                  }
-                }),
-            OutputStream.nullOutputStream(),
-            "produce outage -K : --retry-timeout 1");
+  private void countsAfterAnOutage(
+      KraftTestCluster cluster, Admin admin, String topic, boolean interrupts) throws Exception {
+    create(admin, topic);
+    var producing =
+        new FutureTask<>(
+            () ->
+                run(
+                    1,
+                    input(
+                        step -> {
+                          if (step == 5) {
+                            Await.until(
+                                "some records",
+                                Duration.ofSeconds(60),
+                                () -> !stored(cluster, topic).isEmpty());
+                            cuts.set(Integer.MAX_VALUE);
+                          }
+                        }),
+                    OutputStream.nullOutputStream(),
+                    "produce " + topic + " -K : --retry-timeout " + (interrupts ? 600 : 1)));
+    var command = new Thread(producing);
+    command.start();
+    Await.until(
+        "the command's end",
+        Duration.ofMinutes(2),
+        () -> {
+          if (interrupts && cuts.get() > 0 && cuts.get() < Integer.MAX_VALUE - 10) {
+            command.interrupt();
+          }
+          return producing.isDone();
+        });
+    String report = producing.get();
 
     Matcher counts =
         Pattern.compile("Line (\\d+): .* Sent (\\d+) record.* Up to (\\d+) more").matcher(report);
     assertTrue(counts.find(), report);
-    List<String> stored = stored(cluster, "outage");
+    List<String> stored = stored(cluster, topic);
     int surplus = stored.size() - Integer.parseInt(counts.group(2));
     assertTrue(
         surplus >= 0 && surplus <= Integer.parseInt(counts.group(3)), report + stored.size());

@@ -20,8 +20,16 @@ public final class ConsumerFetchSession {
    *
    * @param topicId zero if the cluster has no ids. From Kafka 3.1, a recreated topic refuses the
    *     old one
+   * @param lastEpoch that of the record before the offset, or -1. From Kafka 2.7, the leader
+   *     reports if it has lost that record
    */
-  public record Place(Uuid topicId, int leaderEpoch, long offset) {}
+  public record Place(Uuid topicId, int leaderEpoch, long offset, int lastEpoch) {
+    public Place(Uuid topicId, int leaderEpoch, long offset) {
+      this(topicId, leaderEpoch, offset, -1);
+    }
+  }
+
+  private static final int LAST_EPOCH_VERSION = 12;
 
   private final boolean readCommitted;
   private Map<PartitionId, Place> known = Map.of();
@@ -45,49 +53,8 @@ public final class ConsumerFetchSession {
     Map<String, Uuid> ids = new HashMap<>();
     known.forEach((partition, place) -> ids.put(partition.topic(), place.topicId));
     wanted.forEach((partition, place) -> ids.put(partition.topic(), place.topicId));
-    List<Map.Entry<PartitionId, Place>> changed = new ArrayList<>(wanted.entrySet());
-    changed.removeIf(each -> each.getValue().equals(known.get(each.getKey())));
-    // A broker that has no room for a session serves the partitions in this order.
-    Collections.shuffle(changed);
-    var topics =
-        TopicCalls.byTopic(
-            changed,
-            each -> each.getKey().topic(),
-            each ->
-                new Fetch.Request.Partition(
-                    each.getKey().partition(),
-                    each.getValue().leaderEpoch,
-                    each.getValue().offset,
-                    -1,
-                    -1,
-                    maxBytes,
-                    Uuid.ZERO,
-                    Long.MAX_VALUE),
-            (name, partitions) ->
-                new Fetch.Request.Topic(name, ids.getOrDefault(name, Uuid.ZERO), partitions));
-    var forgotten =
-        TopicCalls.byTopic(
-            known.keySet().stream().filter(partition -> !wanted.containsKey(partition)).toList(),
-            PartitionId::topic,
-            PartitionId::partition,
-            (name, partitions) ->
-                new Fetch.Request.ForgottenTopic(
-                    name, ids.getOrDefault(name, Uuid.ZERO), partitions));
-    var request =
-        new Fetch.Request(
-            null,
-            -1,
-            new Fetch.Request.ReplicaState(-1, -1),
-            waitMs,
-            /* minBytes= */ 1,
-            maxBytes,
-            /* isolationLevel= */ (byte) (readCommitted ? 1 : 0),
-            id,
-            epoch,
-            topics,
-            forgotten,
-            "");
-    return KafkaCall.of(request, Fetch.Response.class)
+    return KafkaCall.byVersion(
+            version -> request(version, wanted, ids, maxBytes, waitMs), Fetch.Response.class)
         .versions(4, TopicCalls.LAST_VERSION_BY_NAME + (ids.containsValue(Uuid.ZERO) ? 0 : 1))
         .map(
             response -> {
@@ -109,6 +76,55 @@ public final class ConsumerFetchSession {
               }
               return news;
             });
+  }
+
+  private Fetch.Request request(
+      int version,
+      Map<PartitionId, Place> wanted,
+      Map<String, Uuid> ids,
+      int maxBytes,
+      int waitMs) {
+    List<Map.Entry<PartitionId, Place>> changed = new ArrayList<>(wanted.entrySet());
+    changed.removeIf(each -> each.getValue().equals(known.get(each.getKey())));
+    // A broker that has no room for a session serves the partitions in this order.
+    Collections.shuffle(changed);
+    var topics =
+        TopicCalls.byTopic(
+            changed,
+            each -> each.getKey().topic(),
+            each ->
+                new Fetch.Request.Partition(
+                    each.getKey().partition(),
+                    each.getValue().leaderEpoch,
+                    each.getValue().offset,
+                    version >= LAST_EPOCH_VERSION ? each.getValue().lastEpoch : -1,
+                    -1,
+                    maxBytes,
+                    Uuid.ZERO,
+                    Long.MAX_VALUE),
+            (name, partitions) ->
+                new Fetch.Request.Topic(name, ids.getOrDefault(name, Uuid.ZERO), partitions));
+    var forgotten =
+        TopicCalls.byTopic(
+            known.keySet().stream().filter(partition -> !wanted.containsKey(partition)).toList(),
+            PartitionId::topic,
+            PartitionId::partition,
+            (name, partitions) ->
+                new Fetch.Request.ForgottenTopic(
+                    name, ids.getOrDefault(name, Uuid.ZERO), partitions));
+    return new Fetch.Request(
+        null,
+        -1,
+        new Fetch.Request.ReplicaState(-1, -1),
+        waitMs,
+        /* minBytes= */ 1,
+        maxBytes,
+        /* isolationLevel= */ (byte) (readCommitted ? 1 : 0),
+        id,
+        epoch,
+        topics,
+        forgotten,
+        "");
   }
 
   private void advance(Fetch.Response response, Map<PartitionId, Place> wanted) {

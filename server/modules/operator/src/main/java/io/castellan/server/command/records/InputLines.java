@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class InputLines implements AutoCloseable {
   private static final int CHUNK_BYTES = 256 << 10;
+  private static final long SIGNAL_MS = 100;
 
   private final InputStream in;
   private final BoundedWorkerPool reader = new BoundedWorkerPool("input", 1, 1);
@@ -44,6 +45,9 @@ final class InputLines implements AutoCloseable {
    * Waits for more input, once {@link #next} has returned null. Returns false after the timeout.
    */
   boolean await(long timeoutMs) throws IOException, InterruptedException {
+    if (Thread.interrupted()) { // A read that is complete would not notice.
+      throw new InterruptedException();
+    }
     int count;
     try {
       count = reading.get(timeoutMs, TimeUnit.MILLISECONDS);
@@ -60,6 +64,9 @@ final class InputLines implements AutoCloseable {
       chunk = filled;
       unread = Unpooled.wrappedBuffer(chunk).writerIndex(count);
       reading = readInto(spare);
+    } else if (partial.size() > 0) {
+      // Sleep for the interrupt of a Ctrl-C that has ended the pipe's writer within a line.
+      TimeUnit.MILLISECONDS.sleep(SIGNAL_MS);
     }
     return true;
   }
@@ -76,7 +83,7 @@ final class InputLines implements AutoCloseable {
       throw new IOException(
           "It is longer than "
               + NumberAndTimeFormatter.bytes((long) RecordOptions.MAX_TEXT_BYTES)
-              + ", the limit for this heap (-Xmx in CASTELLAN_OPTS).");
+              + ", the limit for this heap (-Xmx in CASTELLAN_TOOL_OPTS).");
     }
     partial.write(chunk, start, length);
     if (found < 0 && (!ended || partial.size() == 0)) {

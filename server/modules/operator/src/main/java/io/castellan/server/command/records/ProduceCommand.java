@@ -10,12 +10,15 @@ import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.lane.ShutdownInterrupt;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.records.OutgoingRecord;
 import io.castellan.server.ops.records.TopicLeaders;
 import io.castellan.server.ops.records.TopicWriter;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.ops.topics.InternalTopics;
+import io.castellan.server.ops.topics.TopicGuard;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -130,11 +133,12 @@ public final class ProduceCommand implements CommandAction {
     refuseIf(repartition && !options.json, "--repartition needs --json");
     refuseIf(partition != null && partition < 0, "--partition must not be negative");
     refuseIf(
-        InternalTopics.isBrokers(topic),
-        "Cannot produce to " + topic + ", in which the brokers store their own state");
+        InternalTopics.contains(topic),
+        "Cannot produce to " + topic + ", in which the servers store their own state");
     List<RecordHeader> headers = headerTexts.stream().map(ProduceCommand::header).toList();
 
     TopicLeaders leaders = options.leaders(call, servers.cluster(call), List.of(topic));
+    TopicGuard.REMOTE.check(new KafkaClusterClient(servers.cluster(call)), topic, "produce to");
     if (partition != null) {
       leaders.require(topic, partition);
     }
@@ -146,6 +150,7 @@ public final class ProduceCommand implements CommandAction {
             ? jsonParser(new JsonRecordParser(keys, values, registry), headers)
             : textParser(keys, values, headers);
     var writer = new TopicWriter(leaders, topic, compression);
+    call.resources().add(new ShutdownInterrupt());
     if (call.terminal().interactive()) {
       call.terminal().notice("Type one record on each line, and end with Ctrl-D.");
     }
@@ -155,8 +160,7 @@ public final class ProduceCommand implements CommandAction {
     return outcome.failure() == null ? 0 : 1;
   }
 
-  private static void send(InputStream in, LineParser parser, TopicWriter writer)
-      throws InterruptedException {
+  private static void send(InputStream in, LineParser parser, TopicWriter writer) {
     long number = 1;
     try (var lines = new InputLines(in)) {
       while (!lines.hasEnded() && !writer.hasFailed()) {
@@ -171,6 +175,8 @@ public final class ProduceCommand implements CommandAction {
       }
     } catch (IOException | OperationException | ClusterException | ConfigException e) {
       writer.fail(number, String.valueOf(e.getMessage()));
+    } catch (InterruptedException e) {
+      writer.onInterrupt();
     }
   }
 

@@ -31,6 +31,13 @@ public record FetchedBatch(
     return new FetchedBatch(firstOffset, lastOffset, false, TransactionStatus.NONE, null, problem);
   }
 
+  /** Returns the epoch in which the batch was appended, or -1 if it does not tell. */
+  int leaderEpoch() {
+    return content == null || content.getByte(RecordBatch.MAGIC_OFFSET) != RecordBatch.MAGIC
+        ? -1
+        : new RecordBatch().wrap(content, 0).partitionLeaderEpoch();
+  }
+
   /**
    * Splits fetched bytes into their complete batches, without decompressing them.
    *

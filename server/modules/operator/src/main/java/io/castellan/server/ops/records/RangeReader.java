@@ -69,6 +69,9 @@ public final class RangeReader {
       Map<PartitionId, ConsumerFetchSession.Place> places,
       CompletableFuture<Map<PartitionId, TopicCalls.Fetched>> response) {}
 
+  /** The leader epochs in which a partition's latest batch was appended, and fetched. */
+  private record Epochs(int appended, int fetched) {}
+
   private final TopicLeaders leaders;
   private final ReadRange range;
 
@@ -77,6 +80,8 @@ public final class RangeReader {
 
   /** Where to fetch the partitions that have not reached their ends. */
   private final Map<PartitionId, Long> fetchOffsets = new HashMap<>();
+
+  private final Map<PartitionId, Epochs> epochs = new HashMap<>();
 
   /** The partitions that have failed, and wait for new metadata. */
   private final Set<PartitionId> paused = new HashSet<>();
@@ -180,9 +185,15 @@ public final class RangeReader {
           if (leader.id() < 0) {
             pause(id, TopicLeaders.noLeader(id));
           } else if (!paused.contains(id) && !fetching.contains(leader.id())) {
+            // After an unclean election, the same offsets may have other records (KIP-320).
+            Epochs last = epochs.get(id);
+            int lastEpoch = last == null || last.fetched == leader.epoch() ? -1 : last.appended;
             wanted
                 .computeIfAbsent(leader.id(), broker -> new HashMap<>())
-                .put(id, new ConsumerFetchSession.Place(leader.topicId(), leader.epoch(), offset));
+                .put(
+                    id,
+                    new ConsumerFetchSession.Place(
+                        leader.topicId(), leader.epoch(), offset, lastEpoch));
           }
         });
     fetching.addAll(wanted.keySet());
@@ -207,7 +218,7 @@ public final class RangeReader {
               + id
               + " has a batch of "
               + data.records().sizeInBytes()
-              + " bytes, more than a fifth of the heap. Raise -Xmx in CASTELLAN_OPTS.");
+              + " bytes, more than a fifth of the heap. Raise -Xmx in CASTELLAN_TOOL_OPTS.");
     }
     return TopicCalls.copyPartition(data);
   }
@@ -227,11 +238,12 @@ public final class RangeReader {
     for (var each : results.entrySet()) {
       PartitionId id = each.getKey();
       TopicCalls.Fetched result = each.getValue();
-      long offset = requireNonNull(request.places.get(id)).offset();
+      ConsumerFetchSession.Place place = requireNonNull(request.places.get(id));
+      long offset = place.offset();
       if (offset != fetchOffsets.getOrDefault(id, -1L)) {
         continue; // A new leader has answered first.
       }
-      if (result.error() == ErrorCode.OFFSET_OUT_OF_RANGE) {
+      if (result.truncated()) {
         onOutOfRange(id, offset);
       } else if (result.error() != ErrorCode.NONE) {
         pause(
@@ -245,7 +257,9 @@ public final class RangeReader {
                 result.batches(), offset, range.readCommitted() ? result.aborted() : null);
         if (!batches.isEmpty()) {
           fetched.put(id, batches);
-          fetchFrom(id, batches.get(batches.size() - 1).lastOffset() + 1);
+          FetchedBatch last = batches.get(batches.size() - 1);
+          epochs.put(id, new Epochs(last.leaderEpoch(), place.leaderEpoch()));
+          fetchFrom(id, last.lastOffset() + 1);
         }
       }
     }
@@ -265,16 +279,17 @@ public final class RangeReader {
               + " of "
               + id
               + " were deleted before they were read.");
+      epochs.remove(id);
       positions.put(id, next);
       fetchFrom(id, next);
       return;
     }
     // Even if the log has grown past the offset by now, it has other records there.
     throw OperationException.conflict(
-        "Offset "
-            + offset
-            + " is beyond the end of "
+        "Partition "
             + id
+            + " has lost records before offset "
+            + offset
             + ". The log was truncated, or the topic was created again.");
   }
 

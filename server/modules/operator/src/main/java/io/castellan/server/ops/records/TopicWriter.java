@@ -85,6 +85,7 @@ public final class TopicWriter {
   private int stickyPartition;
   private long stickyBytes = Long.MAX_VALUE;
   private @Nullable Failure failure;
+  private boolean interrupted;
 
   /** Takes the leaders of only that topic. */
   public TopicWriter(TopicLeaders leaders, String topic, Compression compression)
@@ -162,10 +163,25 @@ public final class TopicWriter {
     }
   }
 
+  /** The first interrupt ends the input, and the second gives up what is not acknowledged. */
+  public void onInterrupt() {
+    String reason = "The command was interrupted.";
+    if (interrupted) {
+      abandon(reason);
+    } else {
+      interrupted = true;
+      fail(lastLine + 1, reason);
+    }
+  }
+
   /** Waits until every record is acknowledged or given up. */
-  public Outcome finish() throws InterruptedException {
+  public Outcome finish() {
     while (!isIdle()) {
-      awaitResponse();
+      try {
+        awaitResponse();
+      } catch (InterruptedException e) {
+        onInterrupt();
+      }
     }
     return new Outcome(
         partitions.stream().mapToLong(PartitionOutbox::acknowledgedRecords).sum(),
@@ -208,11 +224,13 @@ public final class TopicWriter {
       leaders.refresh();
       addPartitions();
     } catch (ClusterException | OperationException e) {
-      fail(
-          active.stream().mapToLong(PartitionOutbox::oldestLine).min().orElse(lastLine + 1),
-          String.valueOf(e.getMessage()));
-      active.clear();
+      abandon(String.valueOf(e.getMessage()));
     }
+  }
+
+  private void abandon(String reason) {
+    fail(active.stream().mapToLong(PartitionOutbox::oldestLine).min().orElse(lastLine + 1), reason);
+    active.clear();
   }
 
   private void addPartitions() {

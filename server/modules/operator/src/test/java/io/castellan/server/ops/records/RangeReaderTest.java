@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.EntryReader;
@@ -44,6 +46,32 @@ class RangeReaderTest {
   private final NavigableMap<Long, ByteBuf> log = new TreeMap<>();
 
   private final NavigableSet<Long> offsets = new TreeSet<>();
+
+  private int fetchVersion = 12;
+  private int leaderEpoch;
+
+  /** If not negative, the second fetch meets a new leader, in whose log epoch 0 ends here. */
+  private long epochEnd = -1;
+
+  @Test
+  void uncleanElectionIsNoticedAlthoughTheLogHasGrownAgain() throws Exception {
+    for (long offset = 0; offset < 10; offset++) {
+      ByteBuf batch = Unpooled.buffer();
+      new RecordBatchBuilder(batch)
+          .baseOffset(offset)
+          .leaderEpoch(0)
+          .append(0, null, new byte[] {'0'})
+          .finish();
+      log.put(offset, batch);
+    }
+    epochEnd = 10;
+    assertEquals(10, read(0, 10, 60_000).size());
+    epochEnd = 1;
+    var failure = assertThrows(OperationException.class, () -> read(0, 10, 60_000));
+    assertTrue(failure.getMessage().contains("t-0 has lost records"), failure::getMessage);
+    fetchVersion = 11; // It has no field for the epoch.
+    assertEquals(10, read(0, 10, 60_000).size());
+  }
 
   @Test
   void anyRangeHasExactlyItsRecords() throws Exception {
@@ -139,23 +167,30 @@ class RangeReaderTest {
 
     private <R extends Record, T> T respond(KafkaCall<R, T> call) {
       Object response =
-          call.request().apply(call.maxVersion()) instanceof Fetch.Request fetch
-              ? fetch(fetch.topics().get(0).partitions().get(0).fetchOffset())
-              : metadata();
+          call.request().apply(fetchVersion) instanceof Fetch.Request fetch
+              ? fetch(fetch.topics().get(0).partitions().get(0))
+              : call.responseType() == ListOffsets.Response.class ? logStart() : metadata();
       return call.convert().apply(call.responseType().cast(response));
     }
 
     /** The response ends in the middle of an entry. */
-    private Fetch.Response fetch(long offset) {
+    private Fetch.Response fetch(Fetch.Request.Partition asked) {
+      long offset = asked.fetchOffset();
+      leaderEpoch = epochEnd >= 0 && offset > 0 ? 1 : 0;
+      ErrorCode error =
+          asked.currentLeaderEpoch() == leaderEpoch
+              ? ErrorCode.NONE
+              : ErrorCode.FENCED_LEADER_EPOCH;
+      boolean diverges = asked.lastFetchedEpoch() == 0 && offset > epochEnd;
       ByteBuf rest = Unpooled.copiedBuffer(log.tailMap(offset).values().toArray(ByteBuf[]::new));
       var data =
           new Fetch.Response.PartitionData(
               0,
-              (short) 0,
+              error.code(),
               -1,
               -1,
               0,
-              new Fetch.Response.EpochEndOffset(-1, -1),
+              new Fetch.Response.EpochEndOffset(diverges ? 0 : -1, diverges ? epochEnd : -1),
               new Fetch.Response.LeaderIdAndEpoch(-1, -1),
               new Fetch.Response.SnapshotId(-1, -1),
               null,
@@ -169,9 +204,16 @@ class RangeReaderTest {
           List.of());
     }
 
+    private ListOffsets.Response logStart() {
+      var start = new ListOffsets.Response.PartitionResponse(0, (short) 0, List.of(), -1, 0, 0);
+      return new ListOffsets.Response(
+          0, List.of(new ListOffsets.Response.TopicResponse("t", List.of(start))));
+    }
+
     private Metadata.Response metadata() {
       var partition =
-          new Metadata.Response.Partition((short) 0, 0, 1, 0, List.of(1), List.of(1), List.of());
+          new Metadata.Response.Partition(
+              (short) 0, 0, 1, leaderEpoch, List.of(1), List.of(1), List.of());
       var topic =
           new Metadata.Response.Topic((short) 0, "t", Uuid.ZERO, false, List.of(partition), 0);
       return new Metadata.Response(
