@@ -147,6 +147,7 @@ check() {
     [ -z "$samples" ] || say "checking ${zoo_cfg:+$zoo_cfg and }$server_properties"
     check_jvm_options "$server_options"
   fi
+  export CASTELLAN_OPTS="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $server_options" # For the warning about JMX.
   find_check_command "${java_command[@]}"
   exec "${check_command[@]}" "${main[@]}" "$command" "${arguments[@]}" ${execute[@]+"${execute[@]}"}
 }

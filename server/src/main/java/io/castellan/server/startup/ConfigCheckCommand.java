@@ -72,17 +72,16 @@ public final class ConfigCheckCommand {
 
   /**
    * The script keeps these options from this JVM, which would otherwise open the server's JMX port.
+   * It gathers those of all variables in CASTELLAN_OPTS.
    */
   private static Map<String, String> withJmxOptions(
       Map<String, String> systemProperties, Map<String, String> environment) {
     Map<String, String> all = new HashMap<>(systemProperties);
     Pattern option = Pattern.compile("-D(com\\.sun\\.management\\.[\\w.]+)=(\\S*)");
-    for (String variable : List.of("JVMFLAGS", "SERVER_JVMFLAGS", "CASTELLAN_OPTS")) {
-      option
-          .matcher(environment.getOrDefault(variable, ""))
-          .results()
-          .forEach(found -> all.put(found.group(1), found.group(2)));
-    }
+    option
+        .matcher(environment.getOrDefault("CASTELLAN_OPTS", ""))
+        .results()
+        .forEach(found -> all.put(found.group(1), found.group(2)));
     return all;
   }
 }

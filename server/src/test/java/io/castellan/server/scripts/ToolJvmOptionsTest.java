@@ -94,6 +94,18 @@ class ToolJvmOptionsTest {
   }
 
   @Test
+  void checkLearnsOfTheImagesJmxPortWithoutOpeningIt() throws Exception {
+    release.environment.put("JMX_PORT", "7777");
+
+    assertEquals("", serverOptionsOf("castellan check --from-env"));
+    assertTrue(
+        release
+            .variables()
+            .lines()
+            .anyMatch(line -> line.matches(".*CASTELLAN_OPTS=.*port=7777 .*authenticate=false.*")));
+  }
+
+  @Test
   void optionsThatAreMeantForAToolReachIt() throws Exception {
     release.environment.put("CASTELLAN_OPTS", SERVER_OPTIONS);
     release.startDaemon("castellan", "start");
