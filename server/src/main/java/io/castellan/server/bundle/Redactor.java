@@ -2,7 +2,9 @@ package io.castellan.server.bundle;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigSecrets;
+import io.castellan.server.config.InitialScramUsers;
 import io.castellan.server.logging.LogMessageEscaper;
 import java.util.Comparator;
 import java.util.Map;
@@ -85,8 +87,19 @@ final class Redactor {
           learnEmbedded(value);
           if (isSecretName(key) && !ConfigSecrets.isPublic(key)) {
             learn(value);
+          } else if (key.equals(InitialScramUsers.KEY)) {
+            learnUsers(value);
           }
         });
+  }
+
+  private void learnUsers(String list) {
+    learn(list.replaceAll("(^|,)[^,=]*=", "$1"));
+    try {
+      InitialScramUsers.parse(list).values().forEach(this::learn);
+    } catch (ConfigException malformed) {
+      // Then the server has not decoded them either.
+    }
   }
 
   void learnEmbedded(String text) {

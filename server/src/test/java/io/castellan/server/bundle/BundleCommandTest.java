@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.Castellan;
 import io.castellan.server.commandtree.CommandRun;
+import io.castellan.server.config.ConfigSecrets;
 import io.castellan.server.config.HostPort;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -159,6 +160,27 @@ class BundleCommandTest {
         "has no threads",
         "inspect-2.txt");
     assertFalse(text.contains("oldest"));
+  }
+
+  @Test
+  void firstUsersPasswordsAreRemovedFromLogs() {
+    var redactor = new Redactor();
+    redactor.learn(Map.of("castellan.initial.scram.users", "alice=canary-a,bob=canary%2Cbob"));
+
+    assertEquals(
+        "alice [hidden] [hidden] [hidden]",
+        redactor.hideKnown("alice canary-a canary%2Cbob canary,bob"));
+  }
+
+  @Test
+  void registryShowsItsBrokersButNotItsLogin() {
+    assertEquals(
+        "kafkastore.bootstrap.servers=a:1\nkafkastore.sasl.jaas.config=[hidden]\n",
+        new Redactor()
+            .settings(
+                Map.of(
+                    "kafkastore.bootstrap.servers", "a:1", "kafkastore.sasl.jaas.config", "canary"),
+                ConfigSecrets::isPublic));
   }
 
   @Test

@@ -15,7 +15,8 @@ public final class ConfigSecrets {
     if (ConfigProviderResolver.isProviderDefinitionKey(key)) {
       return key.endsWith(".class");
     }
-    return ValueCleanupRules.ofKafka(key) != ValueCleanupRules.SECRET
+    return ValueCleanupRules.ofKafka(key.replaceFirst("^kafkastore\\.", ""))
+            != ValueCleanupRules.SECRET
         || ValueCleanupRules.ofZooKeeper(key) != ValueCleanupRules.SECRET
         || isPublic(ConfigTable.console().find(key))
         || isPublic(ConfigTable.topic().find(key));
