@@ -18,6 +18,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -176,7 +178,7 @@ class InitCommandTest {
     String leaf =
         "-CA middle.crt -CAkey middle.key -addext subjectAltName=DNS:*.b.invalid,IP:192.0.2.1";
     openssl(newKey.formatted("ca") + authority);
-    openssl(newKey.formatted("middle") + authority + " -CA ca.crt -CAkey ca.key");
+    openssl(newKey.formatted("middle") + authority + " -CA ca.crt -CAkey ca.key -days 3");
     openssl(newKey.formatted("leaf") + leaf);
     openssl(newKey.formatted("client") + leaf + " -addext extendedKeyUsage=clientAuth");
     openssl("pkcs8 -topk8 -v2 aes256 -in leaf.key -out locked.key -passout pass:secret");
@@ -208,9 +210,30 @@ class InitCommandTest {
     refuse(2, valid + " --hosts x.a.b.invalid", "not for x.a.b.invalid");
     refuse(2, valid + " --hosts 192.0.2.2", "not for 192.0.2.2");
 
-    succeed(valid);
+    char[] secret = "secret".toCharArray();
+    KeyStore pkcs12 = KeyStore.getInstance(pki.resolve("leaf.p12").toFile(), secret);
+    String alias = pkcs12.aliases().nextElement();
+    var chain = pkcs12.getCertificateChain(alias);
+    KeyStore jks = KeyStore.getInstance("JKS");
+    jks.load(null, null);
+    jks.setCertificateEntry("authority", chain[1]);
+    for (String name : List.of("one", "two")) {
+      jks.setKeyEntry(name, pkcs12.getKey(alias, secret), secret, chain);
+      try (var out = Files.newOutputStream(pki.resolve(name + ".jks"))) {
+        jks.store(out, secret);
+      }
+    }
+    refuse(2, given + "one.jks", "password is wrong or missing");
+    refuse(2, given + "two.jks --key-password-file PKI/password", "must have one key");
+
+    Instant middleExpiry = ((X509Certificate) chain[1]).getNotAfter().toInstant();
+    assertTrue(succeed(valid).contains("before " + middleExpiry.toString().substring(0, 10)));
     refuse(2, "--renew", "--cert");
     succeed("--add c.b.invalid --cert PKI/leaf.p12 --key-password-file PKI/password");
+    succeed("--add d.b.invalid --cert PKI/one.jks --key-password-file PKI/password");
+    assertEquals(
+        Files.readString(root.resolve("prod/node-3/node.pem")),
+        Files.readString(root.resolve("prod/node-4/node.pem")));
     succeed("--renew --cert PKI/chain.crt --key PKI/locked.key --key-password-file PKI/password");
     assertEquals(
         Files.readString(pki.resolve("ca.crt")),

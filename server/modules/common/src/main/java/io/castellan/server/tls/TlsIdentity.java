@@ -68,8 +68,9 @@ public record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
     return chain.get(0);
   }
 
+  /** Returns when the first certificate of the chain expires. */
   public Instant expiry() {
-    return certificate().getNotAfter().toInstant();
+    return Collections.min(chain.stream().map(each -> each.getNotAfter().toInstant()).toList());
   }
 
   /**
