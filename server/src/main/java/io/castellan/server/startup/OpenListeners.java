@@ -132,6 +132,12 @@ final class OpenListeners {
     return !open.found.isEmpty();
   }
 
+  static boolean hasOpenListener(BrokerConfig broker) {
+    OpenListeners open = new OpenListeners();
+    open.addListeners(KAFKA_LISTENER, broker.listeners());
+    return !open.found.isEmpty();
+  }
+
   static boolean requiresLogin(ZooCfg config) {
     return config.auth().required().enabled() && !acceptsAnyPassword(config);
   }

@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * OpenListeners} reports on any node. As there, a loopback address counts as closed.
  */
 public final class SideDoors {
-  /** The key with which the sample zoo.cfg lets a secured broker close its client port. */
-  private static final String LOOPBACK_KEY = "zookeeper.castellan.loopback.beside.secured.broker";
 
   private static final String LOOPBACK = "127.0.0.1";
 
@@ -66,19 +64,20 @@ public final class SideDoors {
   /**
    * Binds the sample's ZooKeeper server to the loopback address, if anyone could otherwise change
    * its secured broker's znodes. Any other zoo.cfg stays as it is, because brokers elsewhere may
-   * need it.
+   * need it. So does the sample, if an open Kafka listener allows the same changes.
    */
   static ServerConfig closeSampleZooKeeper(ServerConfig config) {
     ZooCfg zooKeeper = config.zooKeeper();
     BrokerConfig broker = config.broker();
     if (zooKeeper == null
         || broker == null
-        || !zooKeeper.settings().getBoolean(LOOPBACK_KEY)
+        || !zooKeeper.closesBesideSecuredBroker()
         || !zooKeeper.servers().isEmpty()
         || !zooKeeper.listener().host().isEmpty()
         || OpenListeners.requiresLogin(zooKeeper)
         || broker.zooKeeper().setsAcls()
-        || !isSecured(config)) {
+        || !isSecured(config)
+        || (authorizer(config) == null && OpenListeners.hasOpenListener(broker))) {
       return config;
     }
     int port = zooKeeper.listener().port();
@@ -105,7 +104,8 @@ public final class SideDoors {
           && !local.settings().isSet("clientPortAddress")) {
         found.add(
             "ZooKeeper listens only on 127.0.0.1, because its clients can change Kafka's ACLs, users and topics without a login. The users of this machine still can. "
-                + remedy);
+                + remedy
+                + ". If other machines need it meanwhile, set clientPortAddress=0.0.0.0");
       }
     } else if (!broker.zooKeeper().setsAcls()) {
       found.add(

@@ -91,6 +91,15 @@ class SideDoorsTest {
   }
 
   @Test
+  void hashedFirstUsersAreSaidToHaveNoEffectInZooKeeperMode() throws IOException {
+    String key = "castellan.initial.scram.credentials";
+    assertLinesMatch(
+        List.of(".*" + key + ".*"),
+        load(key + "=a:SCRAM-SHA-512:salt=AAAA,stored_key=AAAA,server_key=AAAA,iterations=4096")
+            .warnings());
+  }
+
+  @Test
   void aDevelopmentNodeHasNoSideDoors() throws IOException {
     String plain =
         "listeners=PLAINTEXT://localhost:1 castellan.schema.registry.listener=:2 -Dcastellan.metrics.port=3 "
@@ -104,7 +113,15 @@ class SideDoorsTest {
     String sample = "zoo:tickTime=2000";
     String exposed = SECURED + "zookeeper.set.acl=false " + sample;
     assertEquals("127.0.0.1", zooKeeperHost(exposed));
-    assertLinesMatch(List.of("ZooKeeper listens only on 127.0.0.1.*"), warnings(exposed));
+    assertLinesMatch(
+        List.of("ZooKeeper listens only on 127.0.0.1.*clientPortAddress=0.0.0.0"),
+        warnings(exposed));
+    assertEquals("0.0.0.0", zooKeeperHost(exposed + " zoo:clientPortAddress=0.0.0.0"));
+
+    String mixed = exposed + " listeners=MAIN://:1,OTHER://:2";
+    assertEquals("127.0.0.1", zooKeeperHost(mixed));
+    assertEquals("127.0.0.1", zooKeeperHost(exposed + " authorizer.class.name="));
+    assertEquals("", zooKeeperHost(mixed + " authorizer.class.name="));
 
     assertEquals("", zooKeeperHost(sample));
     assertEquals("", zooKeeperHost(SECURED + sample));

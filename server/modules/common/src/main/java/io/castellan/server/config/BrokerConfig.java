@@ -234,7 +234,9 @@ public record BrokerConfig(
     if (users != null) {
       InitialScramUsers.parse(users);
     }
-    InitialScramUsers.credentials(settings);
+    if (ServerPropertiesParser.isKraftStyle(settings)) {
+      InitialScramUsers.credentials(settings);
+    }
   }
 
   /** Returns the warnings about the keys in server.properties, which the broker logs at startup. */

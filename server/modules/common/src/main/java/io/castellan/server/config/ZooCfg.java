@@ -129,6 +129,11 @@ public record ZooCfg(
     return of(entries, dynamicConfig, Map.of(), myId, file, "", ConfigFileDiagnostics.NONE);
   }
 
+  /** Returns whether a secured broker in this process may move the client port to loopback. */
+  public boolean closesBesideSecuredBroker() {
+    return settings.getBoolean("zookeeper.castellan.loopback.beside.secured.broker");
+  }
+
   /** Returns a copy whose plaintext client port is bound to this address. */
   public ZooCfg withClientHost(String host) {
     return new ZooCfg(

@@ -448,6 +448,7 @@ class ZooCfgTest {
 
   private static List<Object> parsedRecords(ZooCfg c) {
     return List.of(
+        c.closesBesideSecuredBroker(),
         c.listener(),
         c.tls(),
         c.sessions(),
