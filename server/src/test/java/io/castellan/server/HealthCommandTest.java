@@ -135,6 +135,16 @@ class HealthCommandTest {
   }
 
   @Test
+  void namingZooKeeperDoesNotDropKafkaSilently() throws Exception {
+    target = "--zookeeper 127.0.0.1:" + FreePorts.free();
+    expect(1, "Kafka was not checked", "");
+    expect(2, "Name the brokers too", "--can-stop 1");
+    Path login = Files.writeString(directory.resolve("login"), "security.protocol=PLAINTEXT");
+    // The invalid duration ends the command before it connects to the default port.
+    expect(2, "using localhost:9092", "--timeout never --command-config " + login);
+  }
+
+  @Test
   void silentClusterIsUnknownAndBadArgumentsAreNamed() throws Exception {
     try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       target = "--bootstrap-server 127.0.0.1:" + silent.getLocalPort();

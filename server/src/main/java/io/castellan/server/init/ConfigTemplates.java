@@ -48,15 +48,11 @@ final class ConfigTemplates {
           "rabbitmq-env.conf",
           """
           # rabbitmqctl finds this node if RABBITMQ_CONF_ENV_FILE names this file.
-          NODENAME=%s@%s
+          NODENAME=%s
           DIST_PORT=%s
           ERLANG_COOKIE=%s
           """
-              .formatted(
-                  node.name(),
-                  node.host().contains(":") ? "localhost" : node.host(), // A name takes no colon.
-                  node.address(Port.AMQP_TOOLS).port(),
-                  plan.amqpCookie()));
+              .formatted(node.amqpName(), node.address(Port.AMQP_TOOLS).port(), plan.amqpCookie()));
     }
     return files;
   }
@@ -71,17 +67,18 @@ final class ConfigTemplates {
     keys.put("sasl.jaas.config", scramLogin(plan.admin(), password));
     keys.put("ssl.truststore.type", "PEM");
     keys.put("ssl.truststore.certificates", oneLine);
-    keys.put(
-        "schema.registry.url",
-        plan.nodes().stream()
-            .map(node -> node.url(Port.REGISTRY))
-            .collect(Collectors.joining(",")));
+    keys.put("schema.registry.url", urls(Port.REGISTRY));
     keys.put("basic.auth.credentials.source", "USER_INFO");
     keys.put("basic.auth.user.info", plan.admin() + ":" + password);
     keys.put("schema.registry.ssl.truststore.type", "PEM");
     keys.put("schema.registry.ssl.truststore.certificates", oneLine);
     keys.put("castellan.console.url", plan.nodes().get(0).url(Port.CONSOLE));
     keys.put("castellan.console.user.info", plan.admin() + ":" + password);
+    if (plan.hasAmqp()) {
+      keys.put("amqp.url", urls(Port.MANAGEMENT));
+      keys.put("amqp.user", plan.admin());
+      keys.put("amqp.password", plan.amqpPassword());
+    }
     return keys;
   }
 
@@ -205,7 +202,8 @@ final class ConfigTemplates {
         """
             .formatted(node.bound(Port.CONSOLE), node.bound(Port.REGISTRY))
         + (plan.hasAmqp()
-            ? "\ncastellan.amqp.enable=true\ncastellan.amqp.config.file=rabbitmq.conf\n"
+            ? "\ncastellan.amqp.enable=true\ncastellan.amqp.config.file=rabbitmq.conf\ncastellan.amqp.node.name=%s\n"
+                .formatted(node.amqpName())
             : "");
   }
 
@@ -237,6 +235,10 @@ final class ConfigTemplates {
             node.address(Port.MANAGEMENT).port(),
             plan.admin(),
             plan.amqpPassword());
+  }
+
+  private String urls(Port port) {
+    return plan.nodes().stream().map(node -> node.url(port)).collect(Collectors.joining(","));
   }
 
   private String bootstrapServers() {

@@ -47,6 +47,14 @@ final class InitReport {
     terminal.print("Wrote further nodes of cluster " + plan.id() + " to " + directory);
     describe(plan, nodes);
     paragraph("Then move partitions to the new nodes with castellan rebalance.");
+    if (plan.hasAmqp()) {
+      nodes
+          .keySet()
+          .forEach(
+              node ->
+                  terminal.print(
+                      "Add " + node.url(Port.MANAGEMENT) + " to amqp.url in your profile."));
+    }
     expiry(nodes);
   }
 

@@ -88,6 +88,11 @@ record PlannedNode(int id, String host, int offset) {
     return "node-" + id;
   }
 
+  /** Returns the name for rabbitmqctl, which takes no colon. */
+  String amqpName() {
+    return name() + "@" + (host.contains(":") ? "localhost" : host);
+  }
+
   boolean isLocal() {
     return host.matches("localhost|127\\.[\\d.]+|::1");
   }

@@ -47,6 +47,10 @@ final class NodeProcess implements AutoCloseable {
     process = builder.start();
   }
 
+  long pid() {
+    return process.pid();
+  }
+
   /** Waits until the node is ready, and returns the warnings that the script would print. */
   List<String> awaitReady() throws IOException {
     Await.until(

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -46,6 +47,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import javax.net.ssl.SSLSocket;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -146,6 +149,42 @@ class SecureClusterTest {
               .redirectError(ProcessBuilder.Redirect.DISCARD)
               .start();
       assertEquals(framed + "\n", new String(kcat.getInputStream().readAllBytes(), UTF_8));
+    }
+  }
+
+  @Test
+  @Order(1)
+  void theProfileIsEnoughForHealthAndABundle() throws Exception {
+    assertTrue(
+        castellan("", "health --profile prod --wait 60 --ignore log_dir_filling")
+            .contains("AMQP is healthy: all 3 nodes"));
+    assertEquals("can stop\n", castellan("", "health --profile prod --wait 60 --can-stop 3"));
+
+    String twoApis =
+        "health --profile prod --amqp https://%1$s:%2$s,https://%1$s:%3$s "
+            .formatted(HOST, FreePorts.free(), port(2, Port.MANAGEMENT));
+    castellan("", twoApis + "--wait 60 --ignore log_dir_filling");
+    castellan("", twoApis + "--wait 60 --can-stop 2");
+    assertEquals(1, run("", twoApis + "--can-stop 3").exitCode());
+
+    castellan("", "bundle --profile prod -o ROOT/report.zip --pid " + node(2).pid());
+    ClusterPlan plan = ClusterPlan.read(root.resolve("prod"));
+    try (var zip = new ZipFile(root.resolve("report.zip").toFile())) {
+      assertNotNull(zip.getEntry("node-" + node(2).pid() + "/config/rabbitmq.conf"));
+      for (ZipEntry entry : zip.stream().toList()) {
+        String text = new String(zip.getInputStream(entry).readAllBytes(), UTF_8);
+        assertEquals(
+            List.of(),
+            Stream.of(
+                    password("admin"),
+                    plan.nodePassword(),
+                    plan.amqpPassword(),
+                    plan.amqpCookie(),
+                    "stored_key")
+                .filter(text::contains)
+                .toList(),
+            entry.getName());
+      }
     }
   }
 

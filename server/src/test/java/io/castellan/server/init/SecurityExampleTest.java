@@ -3,7 +3,9 @@ package io.castellan.server.init;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.commandtree.CommandRun;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.StringReader;
@@ -25,11 +27,15 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /** Follows the manual's example for ZooKeeper mode, on the sample files. */
 @Tag("slow")
+@Isolated
 @SuppressWarnings("try") // ZooKeeper's close may be interrupted.
 class SecurityExampleTest {
+  private static final String JAAS = "java.security.auth.login.config";
+
   private final int kafkaPort = FreePorts.free();
   private final int zooKeeperPort = FreePorts.free();
   @TempDir Path directory;
@@ -54,7 +60,7 @@ class SecurityExampleTest {
     Properties client = new Properties();
     client.load(new StringReader(blocks.get(3) + "bootstrap.servers=localhost:" + kafkaPort));
     try (NodeProcess node =
-        start(blocks.get(0), blocks.get(1), List.of("-Djava.security.auth.login.config=" + jaas))) {
+        start(blocks.get(0), blocks.get(1), List.of("-D" + JAAS + "=" + jaas))) {
       assertEquals(List.of(), node.awaitReady());
       try (Admin admin = Admin.create(client);
           ZooKeeper anonymous = new ZooKeeper("127.0.0.1:" + zooKeeperPort, 30_000, event -> {})) {
@@ -67,6 +73,25 @@ class SecurityExampleTest {
         assertThrows(
             KeeperException.SessionClosedRequireAuthException.class,
             () -> anonymous.delete("/kafka-acl/Topic/orders", -1));
+      }
+
+      String[] health = {
+        "health",
+        "--bootstrap-server=localhost:" + kafkaPort,
+        "--zookeeper=localhost:" + zooKeeperPort,
+        "--command-config="
+            + Files.writeString(directory.resolve("admin.properties"), blocks.get(3)),
+        "--ignore=log_dir_filling"
+      };
+      CommandRun refused = CommandRun.of(health);
+      assertEquals(1, refused.exitCode(), refused::toString);
+      assertTrue(refused.out().contains("JAAS file"), refused::toString);
+      System.setProperty(JAAS, jaas.toString());
+      try {
+        CommandRun admitted = CommandRun.of(health);
+        assertEquals(0, admitted.exitCode(), admitted::toString);
+      } finally {
+        System.clearProperty(JAAS);
       }
     }
   }

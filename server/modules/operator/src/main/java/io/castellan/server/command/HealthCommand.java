@@ -7,6 +7,7 @@ import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
+import io.castellan.server.config.ClientProperties;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafkaclient.ClusterClient;
@@ -63,8 +64,8 @@ public final class HealthCommand implements CommandAction {
 
   @Option(
       names = "--amqp",
-      paramLabel = "URL",
-      description = "AMQP's management API (default: amqp.url of the profile)")
+      paramLabel = "URL,…",
+      description = "The management APIs of AMQP's nodes (default: amqp.url of the profile)")
   @Nullable String amqp;
 
   @Option(
@@ -166,7 +167,7 @@ public final class HealthCommand implements CommandAction {
 
   /**
    * A user who names only ZooKeeper or AMQP means neither the default brokers nor the current
-   * profile.
+   * profile. A file with Kafka's login does mean the brokers.
    */
   private HealthTarget target(Invocation call) throws IOException {
     boolean namesOthers = zooKeeper != null || amqp != null;
@@ -181,6 +182,7 @@ public final class HealthCommand implements CommandAction {
     ClusterClient connection =
         kafka == null
                 || (kafka.source() == ClusterTarget.Source.DEFAULT
+                    && !client.containsKey(ClientProperties.PROTOCOL)
                     && (namesOthers || client.containsKey(HealthTarget.AMQP)))
             ? null
             : call.connect(kafka, HealthTarget.CLIENT);

@@ -1,5 +1,6 @@
 package io.castellan.server.ops.client;
 
+import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
@@ -55,6 +56,7 @@ public final class ZooKeeperSession implements AutoCloseable {
   private final ClusterConnectionConfig cluster;
   private final WebConsoleZkConnectionConfig access;
   private final NettyTransport transport;
+  private final @Nullable SaslClientLogin login;
   private @Nullable ZooKeeperCredentials credentials;
   private @Nullable ZkClient client;
   private @Nullable Future<?> idleTimer;
@@ -79,6 +81,17 @@ public final class ZooKeeperSession implements AutoCloseable {
    */
   public ZooKeeperSession(
       ClusterConnectionConfig cluster, @Nullable ZooKeeperCredentials credentials) {
+    this(cluster, credentials, null);
+  }
+
+  /**
+   * Creates a session that also has a login of this process, which a console must not lend to its
+   * users.
+   */
+  public ZooKeeperSession(
+      ClusterConnectionConfig cluster,
+      @Nullable ZooKeeperCredentials credentials,
+      @Nullable SaslClientLogin login) {
     WebConsoleZkConnectionConfig configured = cluster.config().zooKeeper();
     if (configured == null) {
       throw OperationException.notFound("This console shows only Kafka. It has no ZooKeeper.");
@@ -86,6 +99,7 @@ public final class ZooKeeperSession implements AutoCloseable {
     this.cluster = cluster;
     this.access = configured;
     this.credentials = credentials;
+    this.login = login;
     this.transport =
         configured.tls() == null
             ? cluster.transport()
@@ -203,6 +217,7 @@ public final class ZooKeeperSession implements AutoCloseable {
             .toList();
     ZkClientSettings settings =
         new ZkClientSettings("", SESSION_TIMEOUT_MS)
+            .withLogin(login)
             .withMaxInFlight(MAX_IN_FLIGHT)
             .withMaxReceivedBytes(MAX_RESPONSE_BYTES);
     settings = credentials == null ? settings : credentials.applyTo(settings);

@@ -19,6 +19,7 @@ import io.castellan.server.ops.client.ZooKeeperClient;
 import io.castellan.server.ops.client.ZooKeeperCredentials;
 import io.castellan.server.ops.client.ZooKeeperSession;
 import io.castellan.server.text.NumberAndTimeFormatter;
+import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.zk.protocol.message.GetData;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -58,7 +59,8 @@ record EnsembleSurvey(
     try (var session =
         new ZooKeeperSession(
             new ClusterConnectionConfig(config, LocalServerStatusProvider.NONE, target.transport()),
-            digest == null ? null : credentials(digest))) {
+            digest == null ? null : credentials(digest),
+            named == null ? null : ZkClientSaslLoginLoader.find())) {
       EnsembleStatus status = EnsembleStatus.fetch(session);
       if (status.members().stream()
           .allMatch(member -> member.role() == EnsembleMember.Role.UNKNOWN)) {
@@ -74,9 +76,15 @@ record EnsembleSurvey(
         var client = new ZooKeeperClient(session, "127.0.0.1");
         if (brokers != null) {
           String id = read(client, client.kafkaPath("/cluster/id"));
-          if (id == null
-              ? named == null
-              : !id.contains('"' + brokers.metadata().clusterId() + '"')) {
+          if (id == null) {
+            throw OperationException.unavailable(
+                where
+                    + " does not let this client read "
+                    + client.kafkaPath("/cluster/id")
+                    + "."
+                    + REMEDY
+                    + " A named ensemble gets the login in zookeeper.digest, or in the JAAS file of CASTELLAN_OPTS (docs/cli-health.md).");
+          } else if (!id.contains('"' + brokers.metadata().clusterId() + '"')) {
             throw OperationException.unavailable(
                 where
                     + " does not show this cluster's id in "

@@ -43,7 +43,7 @@ public final class HealthCheck {
       HealthTarget target, @Nullable Integer brokers, Set<ClusterProblemKind> ignored)
       throws InterruptedException {
     var check = new HealthCheck(target);
-    HttpUrl amqp = target.amqpUrl();
+    List<HttpUrl> amqp = target.amqpUrls();
     boolean namesZooKeeper = target.zooKeeper() != null;
     ClusterClient cluster = target.kafka();
     try (KafkaClusterClient kafka =
@@ -55,8 +55,11 @@ public final class HealthCheck {
         check.checkZooKeeper();
       }
     }
-    if (amqp != null) {
+    if (!amqp.isEmpty()) {
       check.checkAmqp(amqp);
+    }
+    if (cluster == null) {
+      check.notes.add("Kafka was not checked. Add --profile or --bootstrap-server for that.");
     }
     return check.report(ignored);
   }
@@ -79,7 +82,7 @@ public final class HealthCheck {
         gaps.add(
             new SkippedHealthCheck("Some topics", "This needs Describe permission on all topics."));
       }
-      if (target.amqpUrl() == null && brokers.holdsQueues()) {
+      if (target.amqpUrls().isEmpty() && brokers.holdsQueues()) {
         healthy.add("AMQP was not checked.");
         notes.add(
             "The brokers also hold AMQP's queues. Name a management API with --amqp to check them.");
@@ -148,9 +151,16 @@ public final class HealthCheck {
     }
   }
 
-  private void checkAmqp(HttpUrl url) {
+  /** Asks the first node that responds, which knows of the others. */
+  private void checkAmqp(List<HttpUrl> urls) {
+    HttpUrl url = urls.get(0);
     try {
       AmqpHealth amqp = AmqpHealth.inspect(target.amqp(url));
+      if (!amqp.isReachable() && urls.size() > 1) {
+        notes.add("The management API at " + url + " does not respond.");
+        checkAmqp(urls.subList(1, urls.size()));
+        return;
+      }
       for (ClusterProblem problem : amqp.problems()) {
         if (problem.kind() == ClusterProblemKind.AMQP_UNREACHABLE) {
           gaps.add(new SkippedHealthCheck("AMQP at " + url, problem.impact()));

@@ -18,8 +18,10 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,11 +62,15 @@ public record HealthTarget(
     return ZooKeeperConnect.of(Settings.of(ConfigTable.broker(), keys));
   }
 
-  @Nullable HttpUrl amqpUrl() {
-    String text = client.get(AMQP);
-    if (text == null || skipped.contains(Part.AMQP)) {
-      return null;
-    }
+  /** Returns the management APIs of one cluster's nodes. */
+  List<HttpUrl> amqpUrls() {
+    String list = client.get(AMQP);
+    return list == null || skipped.contains(Part.AMQP)
+        ? List.of()
+        : Stream.of(list.split(",", -1)).map(HealthTarget::amqpUrl).toList();
+  }
+
+  private static HttpUrl amqpUrl(String text) {
     try {
       HttpUrl url = HttpUrl.of(new URI(text.strip()));
       if (url != null && url.userInfo() == null) {

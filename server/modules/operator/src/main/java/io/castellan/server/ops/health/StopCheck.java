@@ -44,7 +44,7 @@ public final class StopCheck {
       if (cluster == null) {
         if (scope != Scope.ZOOKEEPER || target.zooKeeper() == null) {
           throw new ConfigException(
-              "Without brokers, --can-stop takes only zookeeper:ID, with --zookeeper");
+              "Name the brokers too, with --profile or --bootstrap-server. Without them, --can-stop takes only zookeeper:ID, with --zookeeper");
         }
         return checkEnsemble(null);
       }
@@ -197,12 +197,12 @@ public final class StopCheck {
     if (target.skipped().contains(HealthTarget.Part.AMQP) || !survey.holdsQueues()) {
       return StopVerdict.SAFE;
     }
-    HttpUrl url = target.amqpUrl();
-    if (url == null || !belongsToNode(url, survey)) {
+    HttpUrl url = survey.responding().contains(id) ? ownApi(survey) : null;
+    if (url == null) {
       return StopVerdict.unknown(
           "only node "
               + id
-              + " knows whether AMQP's queues need it. Name its own management API with --amqp, or ask it with rabbitmq-queues check_if_node_is_quorum_critical and add --skip amqp");
+              + " knows whether AMQP's queues need it. Name its own management API with --amqp or in amqp.url, or ask it with rabbitmq-queues check_if_node_is_quorum_critical and add --skip amqp");
     }
     return target
             .amqp(url)
@@ -213,19 +213,36 @@ public final class StopCheck {
         : StopVerdict.SAFE;
   }
 
-  private boolean belongsToNode(HttpUrl url, BrokerSurvey survey) {
-    if (!survey.responding().contains(id)) {
-      return false;
-    }
-    List<Integer> onHost =
-        survey.metadata().brokers().stream()
-            .filter(broker -> broker.host().equalsIgnoreCase(url.address().host()))
-            .map(Metadata.Response.Broker::nodeId)
+  /** Finds the node's management API by its host, or else by the node's name. */
+  private @Nullable HttpUrl ownApi(BrokerSurvey survey) {
+    List<HttpUrl> onHost =
+        target.amqpUrls().stream()
+            .filter(url -> brokersAt(url, survey).equals(List.of(id)))
             .toList();
-    return onHost.equals(List.of(id))
-        || survey
-            .setting(id, "castellan.amqp.node.name")
-            .filter(name -> name.equals(target.amqp(url).get("/overview").text("node")))
-            .isPresent();
+    if (onHost.size() == 1) {
+      return onHost.get(0);
+    }
+    String name = survey.setting(id, "castellan.amqp.node.name").orElse(null);
+    OperationException failure = null;
+    for (HttpUrl url : target.amqpUrls()) {
+      try {
+        if (name != null && name.equals(target.amqp(url).get("/overview").text("node"))) {
+          return url;
+        }
+      } catch (OperationException e) {
+        failure = e; // It may be another node's.
+      }
+    }
+    if (failure != null) {
+      throw failure;
+    }
+    return null;
+  }
+
+  private static List<Integer> brokersAt(HttpUrl url, BrokerSurvey survey) {
+    return survey.metadata().brokers().stream()
+        .filter(broker -> broker.host().equalsIgnoreCase(url.address().host()))
+        .map(Metadata.Response.Broker::nodeId)
+        .toList();
   }
 }
