@@ -28,6 +28,7 @@ class AdminArgumentsTest {
           group seek g | either --to or --shift-by
           group seek g --to end --shift-by 1 | either --to or --shift-by
           group seek g --to @1738333800 | seconds
+          consume t --from @1738333800 | seconds
           group seek g --to yesterday | --to must be
           group seek g --to end --topic t: | orders:0,1
           user create a --mechanism plain | SCRAM-SHA-256 or

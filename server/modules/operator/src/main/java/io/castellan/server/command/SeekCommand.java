@@ -116,10 +116,6 @@ final class SeekCommand implements CommandAction {
     }
     ReadBound place =
         AdminOptions.valid(() -> ReadBound.parse("--to", text, System.currentTimeMillis()));
-    // As milliseconds, this is in 1970, and the group would read every record again.
-    AdminOptions.require(
-        !text.matches("@\\d{10}"),
-        "--to takes milliseconds after @, not seconds. Write " + text + "000");
     Target target =
         switch (place.kind()) {
           case START -> Target.EARLIEST;

@@ -34,6 +34,10 @@ public record ReadBound(Kind kind, long value) {
       return END;
     } else if (text.matches("\\d{1,18}")) {
       return new ReadBound(Kind.OFFSET, Long.parseLong(text));
+    } else if (text.matches("@\\d{10}")) {
+      // As milliseconds, this is in 1970, before every record.
+      throw OperationException.badRequest(
+          option + " takes milliseconds after @, not seconds. Write " + text + "000.");
     } else if (age.matches()) {
       TimeUnit unit =
           switch (age.group(2)) {
