@@ -9,9 +9,9 @@ find_pid_file() {
 
 start() {
   local pid name=$pid_name ready progress log log_dir out status timeout=${CASTELLAN_START_TIMEOUT:-60}
-  local fingerprint=""
+  local restart_marks=()
   exit_if_running
-  [ -r "/proc/$$/environ" ] || fingerprint=$(start_checksum)
+  [ -r "/proc/$$/environ" ] || restart_marks=("-Dcastellan.daemon.directory=$PWD" "-Dcastellan.daemon.variables=$(variable_names)")
   log_dir=$(absolute_path "${LOG_DIR:-}")
   [ -n "$log_dir" ] || log_dir=$(default_log_dir) || exit 1
   prepare
@@ -29,7 +29,7 @@ start() {
   : >"$progress" || exit 1
   mark_daemon "$zoo_cfg" "$server_properties" "$pid_file"
   [ ${#overrides[@]} -eq 0 ] || daemon_marks+=("-Dcastellan.daemon.overrides=$(overrides_checksum)")
-  [ -z "$fingerprint" ] || daemon_marks+=("-Dcastellan.daemon.start=$fingerprint")
+  daemon_marks+=(${restart_marks[@]+"${restart_marks[@]}"})
   nohup "${java_command[@]}" "${daemon_marks[@]}" -Dcastellan.log.file="$log" -Dcastellan.readyFile="$ready" \
     -Dcastellan.progressFile="$progress" "$sides" "${main[@]}" run "${arguments[@]}" >"$out" 2>&1 </dev/null 7<&- &
   pid=$!

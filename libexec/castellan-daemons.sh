@@ -20,7 +20,7 @@ candidate_pids() {
 read_server() {
   local word line words=()
   server_home="" server_jar="" server_zoo_cfg="" server_broker_cfg="" server_pid_file="" server_overrides="" server_from_env="" server_sides=""
-  server_offset=0 server_samples="" server_start=""
+  server_offset=0 server_samples="" server_directory="" server_variable_names=""
   if [ -r "/proc/$1/cmdline" ]; then
     while IFS= read -r -d '' word; do words+=("$word"); done 2>/dev/null <"/proc/$1/cmdline"
   else
@@ -34,7 +34,8 @@ read_server() {
       -Dcastellan.daemon.serverProperties=*) server_broker_cfg=${word#*=} ;;
       -Dcastellan.daemon.pidFile=*) server_pid_file=${word#*=} ;;
       -Dcastellan.daemon.overrides=*) server_overrides=${word#*=} ;;
-      -Dcastellan.daemon.start=*) server_start=${word#*=} ;;
+      -Dcastellan.daemon.directory=*) server_directory=${word#*=} ;;
+      -Dcastellan.daemon.variables=*) server_variable_names=${word#*=} ;;
       -Dcastellan.console.default.listener=*) server_samples=yes ;;
       --port-offset=*) server_offset=${word#*=} ;;
       --from-env) server_from_env=yes ;;
@@ -194,9 +195,9 @@ overrides_checksum() {
   [ ${#overrides[@]} -eq 0 ] || printf '%s\n' "${overrides[@]}" | cksum | tr -d ' '
 }
 
-# Without /proc, restart cannot read a daemon's environment and directory. This lets it notice whether they are the same as its own.
-start_checksum() {
-  printf '%s\n' "$PWD" "${arguments[@]}" "$(env | grep -E "^($server_variables)=" | sort)" | cksum | tr -d ' '
+# Prints the names of the variables that configure a server and are set, each followed by a comma.
+variable_names() {
+  compgen -e | grep -xE "$server_variables" | grep -vxE 'JAVA_HOME|CASTELLAN_(PROFILE|TOOL_OPTS|START_TIMEOUT|STOP_TIMEOUT)' | tr '\n' ,
 }
 
 # Prints the name for the pid and log files of a daemon whose usual name is taken. It stays the same for the same files.

@@ -147,6 +147,30 @@ keep_variables() {
   mask=$(sed -n 's/^Umask:[[:space:]]*//p' "/proc/$pid/status")
 }
 
+# Without /proc, only names can be read reliably, so this command must repeat the daemon's options and variables, with any values.
+use_given_options() {
+  local word name length missing=""
+  [ -n "$named" ] || has_same_files || missing=", $(daemon_options "$pid")"
+  for word in "${server_words[@]}"; do # From ps, an option and its value are one word.
+    option_name "${word%% *}" "${word#* }"
+    case $name in
+      "--override "* | --amqp | --rabbitmq-conf | --schema-registry | --schema-registry-properties)
+        [[ " ${overrides[*]:-} " == *" $name"[\ =]* ]] || missing+=", $name"
+        ;;
+    esac
+  done
+  for name in ${server_variable_names//,/ }; do
+    printenv "$name" >/dev/null || missing+=", $name"
+  done
+  [ -z "$missing" ] ||
+    cannot_restart "it would lose ${missing#, }. This system does not show their values, so give them again, or run castellan stop and castellan start"
+  [ -n "$server_directory" ] || say "the variables and directory of pid $pid cannot be read on this system, so it gets those of this shell"
+  [ ! -d "$server_directory" ] || directory=$server_directory
+  [ -z "${CASTELLAN_PID_FILE:-}" ] || CASTELLAN_PID_FILE=$pid_file
+  use_given_files
+  restart_options=(${overrides[@]+"${overrides[@]}"})
+}
+
 # as_daemon COMMAND: runs castellan check or start for the new daemon. The variables are exported, because those of env show in ps.
 as_daemon() (
   set -- "$BASH" "$CASTELLAN_HOME/bin/castellan" "$1" "${restart_files[@]}" ${restart_options[@]+"${restart_options[@]}"}
@@ -186,11 +210,8 @@ restart() {
     keep_options
     keep_files
     keep_variables
-  elif [ "$server_start" = "$(start_checksum)" ]; then
-    use_given_files
-    restart_options=(${overrides[@]+"${overrides[@]}"})
   else
-    cannot_restart "its options and variables cannot be read here, and may differ from these. Run castellan stop, and then castellan start"
+    use_given_options
   fi
   errors=$(as_daemon check 2>&1) || {
     status=$?

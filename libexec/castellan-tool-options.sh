@@ -85,11 +85,11 @@ drop_kafka_server_options() {
 
 # find_client_options COMMAND: sets client_options. CASTELLAN_OPTS is the server's variable, also while the server is stopped.
 find_client_options() {
-  local word words option_kind
+  local word words option_kind metrics_agent='^-javaagent:.*((prometheus|jolokia)[^/]*\.jar|[=,]port=|\.jar=([^:]*:)?[0-9]+:)'
   client_options=""
   drop_server_options CASTELLAN_OPTS
   case $1 in
-    mirror | backup | restore | import-rabbitmq) # These run for long, so they may have agents and a JMX port of their own.
+    mirror | backup | restore | import-rabbitmq) # These run for long, so they may have a metrics agent and a JMX port of their own.
       client_options=${CASTELLAN_OPTS:-}
       return
       ;;
@@ -97,7 +97,12 @@ find_client_options() {
   split_words "${CASTELLAN_OPTS:-}"
   for word in ${words[@]+"${words[@]}"}; do
     classify_option "$word"
-    [[ $option_kind == reservation || $option_kind == monitor || $word == -Dcom.sun.management.* ]] || client_options+=" $word"
+    case $word in
+      # A metrics agent would hold the port that a starting server needs.
+      -javaagent:* | -agentlib:* | -agentpath:* | -Xrun*) [[ ! $word =~ $metrics_agent ]] || continue ;;
+      *) [[ $option_kind != reservation && $option_kind != monitor && $word != -Dcom.sun.management.* ]] || continue ;;
+    esac
+    client_options+=" $word"
   done
 }
 

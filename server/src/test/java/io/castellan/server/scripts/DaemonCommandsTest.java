@@ -275,6 +275,50 @@ class DaemonCommandsTest {
     assertTrue(isRunning(pid) && isRunning(zooKeeper));
   }
 
+  @Test
+  void restartWithoutProcTakesNewValuesButDropsNothing() throws Exception {
+    // Like a daemon of release 0.4, this one has no directory or variables on its command line.
+    long pid = release.startDaemon("castellan", "start", "--amqp", "--override", "a=a secret");
+    hideProc();
+    assertRefused("lose --amqp, --override a. ", "castellan", "restart", "--override", "ab=1");
+    assertTrue(isRunning(pid));
+
+    release.environment.put("CASTELLAN_OPTS", "-Xmx300m");
+    release.startDaemon("castellan", "restart", "--amqp", "--override", "a=2");
+    assertFalse(isRunning(pid));
+    assertTrue(release.arguments().containsAll(List.of("-Xmx300m", "--amqp", "a=2")));
+
+    release.environment.remove("CASTELLAN_OPTS");
+    assertRefused("lose CASTELLAN_OPTS. ", "castellan", "restart", "--amqp", "--override=a=2");
+  }
+
+  @Test
+  void restartWithoutProcKeepsTheDirectoryAndTheFiles() throws Exception {
+    hideProc();
+    release.environment.put("CASTELLAN_PID_FILE", dir + "/my.pid");
+    release.startDaemon(
+        "/usr/bin/env",
+        "-C",
+        dir.toString(),
+        release.home + "/bin/castellan",
+        "start",
+        "--zoo-cfg",
+        first);
+    assertRefused("lose --zoo-cfg", "castellan", "restart");
+
+    release.startDaemon("castellan", "restart", "--zoo-cfg", first, "--amqp");
+
+    assertEquals(dir.toRealPath(), release.workingDirectory());
+  }
+
+  /** Makes this copy of the scripts find daemons as on macOS. */
+  private void hideProc() throws IOException {
+    for (String part : List.of("control", "daemons", "restart")) {
+      Path script = release.home.resolve("libexec/castellan-" + part + ".sh");
+      write(script, Files.readString(script).replace("/proc/", "/no-proc/"));
+    }
+  }
+
   private void assertRefused(String reason, String... command) throws Exception {
     ScriptResult result = release.run(command);
     assertEquals(2, result.exitCode(), result::toString);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ToolJvmOptionsTest {
   private static final String SERVER_OPTIONS =
-      "-Xms777m -Xmx777m -javaagent:777.jar -Xlog:gc*:file=777.log -Dcom.sun.management.jmxremote.port=7777";
+      "-Xms777m -Xmx777m -javaagent:777.jar=9404:rules.yaml -Xlog:gc*:file=777.log -Dcom.sun.management.jmxremote.port=7777";
   private static final String LOGIN = "-Djava.security.auth.login.config=jaas.conf";
 
   private final MockReleaseDirectory release;
@@ -61,7 +61,7 @@ class ToolJvmOptionsTest {
         List.of(
             "castellan rebalance",
             "castellan topic list",
-            "castellan mirror",
+            "castellan backup",
             "castellan migrate",
             "castellan console",
             "castellan import-rabbitmq",
@@ -78,10 +78,22 @@ class ToolJvmOptionsTest {
   }
 
   @Test
-  void commandsGetNoAgentOrPortFromCastellanOptsWhileTheServerIsStopped() throws Exception {
+  void commandsGetNoMetricsAgentOrPortFromCastellanOptsWhileTheServerIsStopped() throws Exception {
     release.environment.put("CASTELLAN_OPTS", SERVER_OPTIONS);
 
     assertEquals("-Xmx777m", serverOptionsOf("castellan rebalance"));
+  }
+
+  @Test
+  void commandsGetOtherAgentsUnlessARunningServerHasThem() throws Exception {
+    String agents = "-javaagent:tracing-777.jar=debug -agentlib:777";
+    release.environment.put("CASTELLAN_OPTS", agents + " -javaagent:jolokia-777.jar");
+    for (String command : List.of("lag", "rebalance", "drain", "migrate", "remote-orphans")) {
+      assertEquals(agents, serverOptionsOf("castellan " + command), command);
+    }
+
+    release.startDaemon("castellan", "start");
+    assertEquals("", serverOptionsOf("castellan lag"));
   }
 
   @Test
@@ -89,7 +101,10 @@ class ToolJvmOptionsTest {
     release.environment.put("CASTELLAN_OPTS", SERVER_OPTIONS);
 
     for (String command : List.of("mirror", "backup", "import-rabbitmq")) {
-      assertEquals(SERVER_OPTIONS, serverOptionsOf("castellan " + command), command);
+      assertEquals(
+          (command.equals("mirror") ? "-Xmx777m " : "") + SERVER_OPTIONS,
+          serverOptionsOf("castellan " + command),
+          command);
     }
   }
 
@@ -110,6 +125,7 @@ class ToolJvmOptionsTest {
     release.environment.put("CASTELLAN_OPTS", SERVER_OPTIONS);
     release.startDaemon("castellan", "start");
 
+    assertEquals("-Xmx777m", serverOptionsOf("castellan mirror"));
     release.environment.put("CASTELLAN_OPTS", "-Xmx777m");
     assertEquals("-Xmx777m", serverOptionsOf("castellan mirror"));
     release.environment.putAll(Map.of("KAFKA_HEAP_OPTS", "-Xms500m -Xmx777m", "JMX_PORT", "7778"));
