@@ -232,6 +232,7 @@ public final class InitCommand implements CommandAction {
     }
     files.keep();
     report.created(plan, identities, profileName);
+    report.expiry(identities.values(), authorities);
   }
 
   /** Adds nodes or new certificates to an existing directory. */
@@ -256,10 +257,11 @@ public final class InitCommand implements CommandAction {
     files.write();
     files.keep();
     if (renew) {
-      report.renewed(plan, identities, renewal);
+      report.renewed(plan, renewal);
     } else {
       report.added(plan, identities);
     }
+    report.expiry(identities.values(), authorities);
   }
 
   private ClusterPlan newPlan() {

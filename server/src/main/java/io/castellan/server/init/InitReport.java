@@ -5,10 +5,13 @@ import io.castellan.server.cli.TextTable;
 import io.castellan.server.init.PlannedNode.Port;
 import io.castellan.server.tls.TlsIdentity;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +43,6 @@ final class InitReport {
               .formatted(first.address(Port.AMQP), first.url(Port.MANAGEMENT)));
     }
     terminal.print("Keep private/ secret. You need it to add nodes and to renew certificates.");
-    expiry(nodes);
   }
 
   void added(ClusterPlan plan, Map<PlannedNode, TlsIdentity> nodes) {
@@ -55,14 +57,12 @@ final class InitReport {
                   terminal.print(
                       "Add " + node.url(Port.MANAGEMENT) + " to amqp.url in your profile."));
     }
-    expiry(nodes);
   }
 
-  void renewed(ClusterPlan plan, Map<PlannedNode, TlsIdentity> nodes, String renewal) {
+  void renewed(ClusterPlan plan, String renewal) {
     terminal.print(
         "Wrote new certificates for cluster " + plan.id() + " to " + directory.resolve(renewal));
     terminal.print("Replace each node's node.pem with its new one. No restart is needed.");
-    expiry(nodes);
   }
 
   private void describe(ClusterPlan plan, Map<PlannedNode, TlsIdentity> nodes) {
@@ -88,10 +88,14 @@ final class InitReport {
     }
   }
 
-  private void expiry(Map<PlannedNode, TlsIdentity> nodes) {
-    Instant first = Collections.min(nodes.values().stream().map(TlsIdentity::expiry).toList());
+  void expiry(Collection<TlsIdentity> nodes, List<X509Certificate> authorities) {
+    Instant first =
+        Collections.min(nodes.stream().map(node -> node.trustedUntil(authorities)).toList());
     terminal.print(
         "Renew the certificates before " + LocalDate.ofInstant(first, ZoneOffset.UTC) + ".");
+    if (nodes.stream().allMatch(node -> node.expiry().isAfter(first))) {
+      terminal.print("Their authority in ca.pem expires on that day, so replace it too.");
+    }
   }
 
   private void paragraph(String line) {

@@ -242,6 +242,42 @@ class InitCommandTest {
   }
 
   @Test
+  void renewalDateIsThatOfARootThatExpiresFirst() throws Exception {
+    String request = "req -config /dev/null -x509 -addext basicConstraints=critical,CA:TRUE ";
+    String newKey =
+        request
+            + "-nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -keyout %1$s.key -out %1$s.crt -subj /CN=%2$s -days %3$d";
+    openssl(newKey.formatted("unrelated", "unrelated", 2));
+    openssl(newKey.formatted("root", "root", 5));
+    openssl(newKey.formatted("namesake", "root", 90));
+    openssl(request + "-key root.key -out renewed.crt -subj /CN=root -days 90");
+    openssl(newKey.formatted("middle", "middle", 60) + " -CA root.crt -CAkey root.key");
+    openssl(
+        newKey.formatted("a", "a", 30)
+            + " -CA middle.crt -CAkey middle.key -addext subjectAltName=DNS:a");
+    var bundle = new StringBuilder();
+    for (String name : List.of("unrelated", "root", "namesake", "middle")) {
+      bundle.append(Files.readString(pki.resolve(name + ".crt")));
+    }
+    Files.writeString(pki.resolve("ca.pem"), bundle);
+    String given = " --cert PKI/a.crt --key PKI/a.key";
+
+    String printed = succeed("--hosts a --ca PKI/ca.pem" + given);
+    assertTrue(printed.contains(lastDay("root.crt") + ".\nTheir authority"), printed);
+
+    Files.writeString(
+        root.resolve("prod/ca.pem"), bundle + Files.readString(pki.resolve("renewed.crt")));
+    printed = succeed("--renew" + given);
+    assertTrue(printed.endsWith(lastDay("a.crt") + ".\n"), printed);
+  }
+
+  private String lastDay(String file) {
+    X509Certificate certificate =
+        new CertificateOptions().readAuthorities(pki.resolve(file)).get(0);
+    return certificate.getNotAfter().toInstant().toString().substring(0, 10);
+  }
+
+  @Test
   void aDamagedCredentialStopsTheStartWithoutBeingPrinted() throws Exception {
     succeed("--hosts a");
     var arguments =

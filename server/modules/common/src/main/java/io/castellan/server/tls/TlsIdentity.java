@@ -73,6 +73,40 @@ public record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
     return Collections.min(chain.stream().map(each -> each.getNotAfter().toInstant()).toList());
   }
 
+  /** Returns when the chain expires, or before that the authorities that it leads to. */
+  public Instant trustedUntil(List<X509Certificate> authorities) {
+    return Collections.min(chain.stream().map(each -> trustedUntil(each, authorities)).toList());
+  }
+
+  /** An authority that was renewed with its key has several certificates, of which one suffices. */
+  private static Instant trustedUntil(
+      X509Certificate certificate, List<X509Certificate> authorities) {
+    List<X509Certificate> issuers =
+        authorities.stream()
+            .filter(each -> isValidNow(each) && hasIssued(each, certificate))
+            .toList();
+    List<X509Certificate> others =
+        authorities.stream().filter(each -> !issuers.contains(each)).toList();
+    Instant own = certificate.getNotAfter().toInstant();
+    return issuers.stream()
+        .map(issuer -> trustedUntil(issuer, others))
+        .max(Instant::compareTo)
+        .filter(own::isAfter)
+        .orElse(own);
+  }
+
+  private static boolean hasIssued(X509Certificate issuer, X509Certificate certificate) {
+    if (!issuer.getSubjectX500Principal().equals(certificate.getIssuerX500Principal())) {
+      return false;
+    }
+    try {
+      certificate.verify(issuer.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException anotherKey) {
+      return false;
+    }
+  }
+
   /**
    * Checks that clients with these authorities accept this identity from a server of that name.
    *
