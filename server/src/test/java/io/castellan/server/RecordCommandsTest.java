@@ -556,8 +556,15 @@ class RecordCommandsTest {
     assertTrue(run.err().contains("No schema registry is known"), run::err);
   }
 
-  @Test
-  void loginOfAnUnnamedProfileGoesOnlyToItsOwnRegistry(@TempDir Path home) throws Exception {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "basic.auth.user.info=a:b",
+        "basic.auth.credentials.source=SASL_INHERIT\nsecurity.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n"
+            + "sasl.jaas.config=PlainLoginModule required username=a password=b;"
+      })
+  void loginOfAnUnnamedProfileGoesOnlyToItsOwnRegistry(String login, @TempDir Path home)
+      throws Exception {
     HttpServer mock =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     mock.createContext(
@@ -580,7 +587,7 @@ class RecordCommandsTest {
           List.of(
               "bootstrap.servers=" + cluster.bootstrapServers(),
               "schema.registry.url=" + url,
-              "basic.auth.user.info=a:b"));
+              login));
       var environment = Map.of("XDG_CONFIG_HOME", home.toString(), "CASTELLAN_PROFILE", "p");
       assertEquals("[]\n", CommandRun.of(environment, "", false, "schema", "list", "--json").out());
       CommandRun other =

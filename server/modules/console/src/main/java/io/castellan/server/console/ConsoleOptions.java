@@ -1,6 +1,5 @@
 package io.castellan.server.console;
 
-import io.castellan.server.auth.JaasSection;
 import io.castellan.server.cli.ClusterOptions;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandLineParser;
@@ -134,23 +133,13 @@ public final class ConsoleOptions {
     HttpUrl url = RegistryConnection.parseUrls(RegistryConnection.URL_KEY, urls).get(0);
     entries.put(ConsoleConfig.REGISTRY_URL, url + url.target());
     String login = target.properties().getOrDefault("basic.auth.user.info", url.userInfo());
-    if (login != null && login.equals(kafkaLogin(target))) {
+    if (login != null && login.equals(RegistryConnection.kafkaLogin(target.security().jaas()))) {
       entries.putIfAbsent(ConsoleConfig.PREFIX + "schema.registry.forward.login", "true");
     } else if (login != null) {
       terminal.notice(
           "warning: the console does not use your login for "
               + url
               + ". To share one with all its users, put it into the URL of --schema-registry");
-    }
-  }
-
-  private static @Nullable String kafkaLogin(ClusterTarget target) {
-    String jaas = target.security().jaas();
-    try {
-      JaasSection login = jaas == null ? null : JaasSection.parse("KafkaClient", jaas);
-      return login == null ? null : login.option("username") + ":" + login.option("password");
-    } catch (IllegalArgumentException malformed) {
-      return null;
     }
   }
 

@@ -1,6 +1,7 @@
 package io.castellan.server.ops.schemas;
 
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.auth.JaasSection;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.config.KafkaClientSecurityConfig;
@@ -60,12 +61,31 @@ public final class RegistryConnection {
             urls.stream().map(url -> new RemoteRegistry(url, tls, TIMEOUT_MS)).toList());
     properties.forEach(own::putIfAbsent);
     String userInfo = own.getOrDefault("basic.auth.user.info", "");
+    if (own.getOrDefault("basic.auth.credentials.source", "").strip().equals("SASL_INHERIT")) {
+      userInfo = kafkaLogin(own.get("sasl.jaas.config"));
+      if (userInfo == null) {
+        throw new ConfigException(
+            "basic.auth.credentials.source is SASL_INHERIT, but sasl.jaas.config has no username and password. Add them, or use USER_INFO");
+      }
+    }
     String token = own.getOrDefault("bearer.auth.token", "");
     authorization =
         !userInfo.isEmpty()
             ? AuthorizationHeader.basic(userInfo)
             : token.isEmpty() ? "" : "Bearer " + token;
     client = new RegistryClient(this::send);
+  }
+
+  /** Returns the {@code USER:PASSWORD} of a {@code sasl.jaas.config}, or null if it has none. */
+  public static @Nullable String kafkaLogin(@Nullable String jaas) {
+    try {
+      JaasSection login = jaas == null ? null : JaasSection.parse("KafkaClient", jaas);
+      return login == null || login.option("username") == null || login.option("password") == null
+          ? null
+          : login.option("username") + ":" + login.option("password");
+    } catch (IllegalArgumentException malformed) {
+      return null;
+    }
   }
 
   /**
