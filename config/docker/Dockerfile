@@ -21,10 +21,10 @@ RUN --mount=type=cache,target=/root/.m2/repository --mount=type=secret,id=maven-
 RUN mkdir /archive && tar -xzf server/target/castellan-*.tar.gz -C /archive --strip-components=1 --no-same-owner
 
 FROM ${BASE_IMAGE} AS installed
-# The health checks of existing compose files call nc and curl, and their HOSTNAME_COMMAND calls route or ifconfig.
+# The health checks of existing compose files call nc, curl and wget, and their HOSTNAME_COMMAND calls route or ifconfig.
 # The Helm chart's start script calls openssl.
 RUN apt-get update && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl net-tools netcat-openbsd openssl tini && \
+    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl net-tools netcat-openbsd openssl tini wget && \
     { command -v java || DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jre-headless; } && \
     rm -rf /var/lib/apt/lists/*
 

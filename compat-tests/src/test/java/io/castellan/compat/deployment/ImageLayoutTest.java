@@ -244,6 +244,7 @@ class ImageLayoutTest {
                     cub sr-ready 127.0.0.1 $HTTP 120 --username ann --password secret; echo registry $?
                     cub sr-ready 127.0.0.1 $HTTP 0; echo anonymous $?
                     cub sr-ready 127.0.0.1; echo usage $?
+                    cub ensure-topic a b 1 2>&1 | grep -o 'Use kafka-topics'
                     cub listeners 'A://a:1,B://[::1]:2'
                     dub wait 127.0.0.1 $HTTP 9 && dub path users readable && dub ensure-atleast-one UNSET PORT && ! dub ensure UNSET; echo dub $?
                     for login in ann:wrong bob:secret ann:secret; do
@@ -266,6 +267,7 @@ class ImageLayoutTest {
         registry 0
         anonymous 1
         usage 2
+        Use kafka-topics
         A://0.0.0.0:1,B://0.0.0.0:2
         dub 0
         401
