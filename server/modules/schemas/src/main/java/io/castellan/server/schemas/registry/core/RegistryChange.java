@@ -20,12 +20,16 @@ public record RegistryChange<T>(List<RegistryChange.Entry> records, boolean grow
   public static final Entry NOOP = new Entry(new Key(Key.Type.NOOP, "", 0).bytes(), null);
 
   /**
-   * Ignored too, but it has a value and a key of its own, so compaction keeps the latest. The key
-   * differs only by a space, because older releases of Confluent's registry cannot parse a NOOP
-   * with a subject.
+   * Keeps the latest batch of the write sequence, whose header has the number, through compaction.
+   *
+   * <p>Its name is in the value, which no registry reads. In the key, a subject makes Confluent's
+   * registry log an error for each record, and any other field makes Karapace change the format of
+   * its keys. The space keeps the tombstones of {@link #NOOP} from deleting this record.
    */
   public static final Entry SEQUENCE =
-      new Entry("{\"keytype\":\"NOOP\", \"magic\":0}".getBytes(UTF_8), "{}".getBytes(UTF_8));
+      new Entry(
+          "{\"keytype\":\"NOOP\", \"magic\":0}".getBytes(UTF_8),
+          "{\"name\":\"castellan.write.sequence\",\"version\":1}".getBytes(UTF_8));
 
   public static <T> RegistryChange<T> none(T result) {
     return new RegistryChange<>(List.of(), false, result);

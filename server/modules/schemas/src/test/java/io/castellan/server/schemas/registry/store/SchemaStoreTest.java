@@ -223,6 +223,12 @@ class SchemaStoreTest {
     byte[] key = RegistryChange.SEQUENCE.key();
     assertEquals(RegistryJson.parse(RegistryChange.NOOP.key()), RegistryJson.parse(key));
     assertFalse(Arrays.equals(RegistryChange.NOOP.key(), key));
+
+    register(standalone(), "A");
+    String batch = leader.batches.get(leader.batches.size() - 1).toString(UTF_8);
+    assertTrue(batch.contains("{\"name\":\"castellan.write.sequence\",\"version\":1}"), batch);
+    first.refresh();
+    assertEquals(0, first.skippedRecords());
   }
 
   /**
