@@ -26,6 +26,7 @@ import io.castellan.server.health.StopVerdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.json.JsonMappers;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.kafkaclient.ConditionalAppend;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
@@ -52,6 +53,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -174,8 +176,11 @@ class RegistryNodeTest {
 
   private static Node startStandalone(RegistryClient address, String key, int storePort)
       throws Exception {
-    Map<String, String> keys =
-        Map.of("listeners", address.url(), "kafkastore." + key, "127.0.0.1:" + storePort);
+    return startStandalone(
+        Map.of("listeners", address.url(), "kafkastore." + key, "127.0.0.1:" + storePort));
+  }
+
+  private static Node startStandalone(Map<String, String> keys) throws Exception {
     return Node.startEmbedded(
         ServerConfig.ofRegistry(
             StandaloneRegistryConfig.ofVariables(keys, Map.of(), name -> name, warning -> {}),
@@ -216,6 +221,50 @@ class RegistryNodeTest {
       }
     }
     assertEquals(60, Collections.max(names.keySet()));
+  }
+
+  @Test
+  void ineligibleStandaloneRegistryServesHttpsAndMetricsAndWritesOnlyAfterAnother()
+      throws Exception {
+    Path store = TestKeyStoreGenerator.make(directory.resolve("keys.p12"), "CN=sr", "ip:127.0.0.1");
+    RegistryClient secure = overTls(store, true);
+    RegistryClient eligible = RegistryClient.of(FreePorts.free());
+    int metricsPort = FreePorts.free();
+    config.remove(LISTENER);
+    try (Closer nodes = new Closer()) {
+      nodes.add(start());
+      nodes.add(startStandalone(eligible, "bootstrap.servers", kafkaPort));
+      System.setProperty(PrometheusAddress.PORT_PROPERTY, Integer.toString(metricsPort));
+      nodes.add(
+          startStandalone(
+              Map.of(
+                  "listeners",
+                  secure.url(),
+                  "kafkastore.bootstrap.servers",
+                  "127.0.0.1:" + kafkaPort,
+                  "leader.eligibility",
+                  "false",
+                  "ssl.client.auth",
+                  "true",
+                  "ssl.keystore.location",
+                  store.toString(),
+                  "ssl.keystore.password",
+                  TestKeyStoreGenerator.PASSWORD,
+                  "ssl.truststore.location",
+                  store.toString(),
+                  "ssl.truststore.password",
+                  TestKeyStoreGenerator.PASSWORD)));
+
+      assertEquals(200, secure.send("HEAD", "/subjects", "").statusCode());
+      assertThrows(CompletionException.class, () -> overTls(store, false).get("/subjects"));
+      assertRefused(42205, "leader.eligibility=false", secure.register("b", "B"));
+      assertEquals(1, eligible.id("a", "A"));
+      assertEquals(2, secure.id("b", "B"));
+      String metrics = RegistryClient.of(metricsPort).get("/metrics");
+      assertTrue(metrics.contains("castellan_schema_registry_subjects 2"), metrics);
+    } finally {
+      System.clearProperty(PrometheusAddress.PORT_PROPERTY);
+    }
   }
 
   private static void assertServes(RegistryClient reader, Map<Integer, String> names) {

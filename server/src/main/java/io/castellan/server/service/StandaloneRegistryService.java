@@ -3,15 +3,21 @@ package io.castellan.server.service;
 import io.castellan.server.config.StandaloneRegistryConfig;
 import io.castellan.server.health.HealthSource;
 import io.castellan.server.heap.StateBudget;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.prometheus.PrometheusEndpoint;
+import io.castellan.server.net.BlockingTaskThreadPools;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.schemas.registry.PasswordFile;
 import io.castellan.server.schemas.registry.SchemaRegistry;
 import io.castellan.server.schemas.registry.core.RegistryException;
 import io.castellan.server.schemas.registry.store.RemoteStoreCluster;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,6 +51,17 @@ public final class StandaloneRegistryService implements Service, HealthSource {
                 PasswordFile.of(config),
                 StateBudget.PROCESS,
                 Clock.SYSTEM));
+    InetSocketAddress address = PrometheusAddress.parse(System::getProperty);
+    if (address != null) {
+      var metrics = new MetricRegistry();
+      registry.declareMetrics(metrics);
+      resources.add(
+          new PrometheusEndpoint(
+              transport,
+              address,
+              () -> CompletableFuture.supplyAsync(metrics::read, BlockingTaskThreadPools.cpu()),
+              true));
+    }
     awaitTopic(registry);
     urls = registry.listen("listeners");
     loaded = registry;

@@ -4,6 +4,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.StandaloneRegistryConfig;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
 import io.castellan.server.schemas.registry.PasswordFile;
 import io.castellan.server.tls.TlsContext;
@@ -14,6 +15,7 @@ final class StandaloneRegistryCheck {
   private StandaloneRegistryCheck() {}
 
   static void run(StandaloneRegistryConfig config) {
+    var unused = PrometheusAddress.parse(System::getProperty);
     try {
       for (SchemaRegistryConfig.Listener listener : config.registry().listeners()) {
         if (listener.tls() != null) {

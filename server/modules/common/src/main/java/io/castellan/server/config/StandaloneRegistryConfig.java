@@ -13,12 +13,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param realm the JAAS section with the users, or null if clients need no password
  * @param roles those of which a user needs one
+ * @param leaderEligible false if the topic may be a mirror, which this registry must not write to
  */
 public record StandaloneRegistryConfig(
     SchemaRegistryConfig registry,
     KafkaStoreConfig store,
     @Nullable String realm,
-    List<String> roles) {
+    List<String> roles,
+    boolean leaderEligible) {
 
   private static final String METHOD = "authentication.method";
   private static final String SKIP_PATHS = "authentication.skip.paths";
@@ -51,6 +53,15 @@ public record StandaloneRegistryConfig(
     KafkaStoreConfig store = readStore(keys, sourceOf, warn);
     Map<String, String> rest = new TreeMap<>(keys);
     rest.remove(KafkaStoreConfig.PREFIX + KafkaStoreConfig.REPLICAS);
+    boolean eligible = true;
+    for (String key : List.of("leader.eligibility", "master.eligibility")) {
+      String value = keys.getOrDefault(key, "").strip();
+      if (!value.matches("(?i)|true|false")) {
+        throw new ConfigException(sourceOf.apply(key) + ": " + value + " is not true or false");
+      }
+      eligible &= !value.equalsIgnoreCase("false");
+      rest.remove(key);
+    }
     String realm = null;
     if (keys.getOrDefault(METHOD, "").strip().equalsIgnoreCase("BASIC")) {
       rest.remove(METHOD);
@@ -83,7 +94,8 @@ public record StandaloneRegistryConfig(
         registry,
         store,
         realm,
-        SchemaRegistryConfig.urls(keys.getOrDefault("authentication.roles", "*")));
+        SchemaRegistryConfig.urls(keys.getOrDefault("authentication.roles", "*")),
+        eligible);
   }
 
   private static KafkaStoreConfig readStore(

@@ -178,6 +178,11 @@ public final class RemoteStoreCluster implements StoreCluster {
   }
 
   @Override
+  public boolean isLeaderEligible() {
+    return config.leaderEligible();
+  }
+
+  @Override
   public List<Path> directories() {
     return List.of();
   }

@@ -54,6 +54,7 @@ public final class SchemaStore implements AutoCloseable {
   private final SchemasTopic topic;
   private final SchemasFollower follower;
   private final String group;
+  private final boolean leaderEligible;
   private final StateBudget budget;
   private final Clock clock;
   private final CountDownLatch closed = new CountDownLatch(1);
@@ -81,6 +82,7 @@ public final class SchemaStore implements AutoCloseable {
     this.topic = new SchemasTopic(topic, cluster);
     this.follower = new SchemasFollower(this.topic, policy, budget, clock);
     this.group = group;
+    this.leaderEligible = cluster.isLeaderEligible();
     this.budget = budget;
     this.clock = clock;
     this.refreshedMs = clock.monotonicMs();
@@ -118,8 +120,10 @@ public final class SchemaStore implements AutoCloseable {
   public void refresh() {
     try {
       SchemasFollower.Snapshot snapshot = sync();
-      shareMaxId(snapshot);
-      repair(snapshot);
+      if (leaderEligible) {
+        shareMaxId(snapshot);
+        repair(snapshot);
+      }
       refreshedMs = clock.monotonicMs();
       if (failing) {
         failing = false;
@@ -207,6 +211,11 @@ public final class SchemaStore implements AutoCloseable {
         RegistryChange<T> change = decide(decide, snapshot.state(), arrivalMs);
         if (change.records().isEmpty()) {
           return change.result();
+        } else if (!leaderEligible && snapshot.sequence() == null) {
+          throw new RegistryException(
+              RegistryException.NOT_PERMITTED,
+              "This registry has leader.eligibility=false, and topic %s may be a mirror. Make the first change through a standalone registry without that setting, or remove it"
+                  .formatted(topic.name));
         } else if (!snapshot.exists()) {
           checkTopicName();
           deadlineMs = arrivalMs + CREATION_TIMEOUT_MS;

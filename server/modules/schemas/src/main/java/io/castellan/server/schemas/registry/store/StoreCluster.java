@@ -43,6 +43,13 @@ public interface StoreCluster extends AutoCloseable {
   /** Returns the id of the broker with whose authority the requests are sent, if there is one. */
   OptionalInt localBroker() throws IOException;
 
+  /**
+   * Returns false if this registry may only continue a {@link WriteSequence}, which no mirror has.
+   */
+  default boolean isLeaderEligible() {
+    return true;
+  }
+
   /** Returns the directories in which this node remembers the highest id. */
   List<Path> directories() throws IOException;
 
