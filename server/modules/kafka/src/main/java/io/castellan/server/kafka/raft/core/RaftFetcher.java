@@ -266,7 +266,9 @@ final class RaftFetcher {
     retryMs = node.nowMs + pauseMs;
     if (attempt.toLeader) {
       // Ask the others for at least as long as the leader has just kept this node waiting.
-      leaderRetryMs = retryMs + pauseMs + elapsedMs;
+      // Time beyond the timeouts for connecting and fetching was this node's own pause.
+      long maxWaitMs = 2L * config.requestTimeoutMs() + config.fetchWaitMs();
+      leaderRetryMs = retryMs + pauseMs + Math.min(elapsedMs, maxWaitMs);
     }
   }
 

@@ -132,6 +132,23 @@ class RaftNodeTest {
   }
 
   @Test
+  void aNodeThatWasFrozenForLongCatchesUpSoon() {
+    Member leader = form();
+    for (Member frozen : List.of(follower(leader, 0), quorum.member(4))) {
+      quorum.isolate(frozen.id); // Its fetch in flight fails.
+      quorum.sim.runFor(20);
+      frozen.frozenUntilMs = quorum.sim.nowMs() + 60_000;
+      quorum.append(leader);
+      quorum.sim.runFor(60_000);
+      quorum.cut.clear();
+      quorum.sim.runUntil(
+          "it catches up",
+          3 * FETCH_TIMEOUT_MS,
+          () -> frozen.running().log.end().equals(leader.running().log.end()));
+    }
+  }
+
+  @Test
   void anIsolatedFollowerDoesNotDisturbTheLeaderWhenItReturns() {
     Member leader = form();
     int epoch = leader.running().epoch();

@@ -51,6 +51,9 @@ final class SimulatedQuorum {
     boolean crashAtNextFsync;
     long diskFullUntilMs;
 
+    /** Until then the process is suspended, and its events wait. */
+    long frozenUntilMs;
+
     /** Fail the requests that this process has received and not answered. */
     private final List<Runnable> resets = new ArrayList<>();
 
@@ -123,6 +126,10 @@ final class SimulatedQuorum {
 
     /** Runs an event if the node is up, and a poll soon after it. */
     void run(Consumer<RaftNode> event) {
+      if (sim.nowMs() < frozenUntilMs) {
+        sim.after(frozenUntilMs - sim.nowMs(), () -> run(event));
+        return;
+      }
       guarded(event);
       if (!pollQueued) {
         pollQueued = true;
