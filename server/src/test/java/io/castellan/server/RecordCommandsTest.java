@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
@@ -23,6 +24,7 @@ import java.io.PipedOutputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,6 +173,21 @@ class RecordCommandsTest {
     ok(ok("", "consume original -e --json"), "produce copy --json");
     assertEquals(200, dump("copy").size());
     assertEquals(dump("original"), dump("copy"));
+  }
+
+  @Test
+  void aFrozenFirstServerDoesNotCostARequestTimeout() throws Exception {
+    try (var frozen = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+      String first = "127.0.0.1:" + frozen.getLocalPort();
+      for (String line :
+          List.of(
+              "topic list --bootstrap-server " + first + "," + cluster.bootstrapServers(),
+              "schema list --schema-registry http://" + first + ",http://" + registry)) {
+        CommandRun run =
+            assertTimeout(Duration.ofSeconds(29), () -> CommandRun.of(line.split(" ")), line);
+        assertEquals(0, run.exitCode(), run::toString);
+      }
+    }
   }
 
   @Test

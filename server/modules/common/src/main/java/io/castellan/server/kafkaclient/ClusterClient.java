@@ -9,6 +9,7 @@ import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -29,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterClient implements AutoCloseable {
   /** The {@code timeoutMs} of admin requests. Connections must wait longer for a response. */
   public static final int ADMIN_TIMEOUT_MS = 10_000;
+
+  /** How long a tool waits for one bootstrap server before it also tries the next. */
+  private static final int HEAD_START_MS = 2_000;
 
   /** Creates connections. */
   public interface Connector {
@@ -150,8 +155,14 @@ public final class ClusterClient implements AutoCloseable {
   /** Sends a request that any broker can serve, trying one broker after another. */
   public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
     ClusterException failure = null;
-    for (HostPort address : candidates()) {
+    Map<HostPort, CompletableFuture<?>> probes = new HashMap<>();
+    for (HostPort address :
+        diagnosis != null && lastResponder == null ? race(probes) : candidates()) {
       try {
+        CompletableFuture<?> probe = probes.get(address);
+        if (diagnosis != null && probe != null) {
+          diagnosis.await(probe, address);
+        }
         CompletableFuture<T> pending = sendTo(address, call, false);
         // A controller answers some requests, but not Metadata.
         boolean first =
@@ -172,6 +183,46 @@ public final class ClusterClient implements AutoCloseable {
         ? failure
         : ClusterException.unavailable(
             "The broker in this process is not running yet. Its log says what it is waiting for.");
+  }
+
+  /**
+   * Returns the candidates, led by the first that responds. A frozen broker accepts connections,
+   * and would otherwise cost each command a request timeout.
+   *
+   * @param probes gets the request to each that was tried, so that no failure is waited for twice
+   */
+  private Set<HostPort> race(Map<HostPort, CompletableFuture<?>> probes) {
+    Set<HostPort> candidates = candidates();
+    if (candidates.size() < 2) {
+      return candidates;
+    }
+    var winner = new CompletableFuture<HostPort>();
+    CompletableFuture<?> allEnded = CompletableFuture.completedFuture(null);
+    for (HostPort address : candidates) {
+      CompletableFuture<?> probe = sendTo(address, MetadataCalls.brokers(), false);
+      probes.put(address, probe);
+      // A rejected login is a response too, and is not repeated on the other brokers.
+      CompletableFuture<?> ended =
+          probe.handle((response, e) -> !isRetriable(e) && winner.complete(address));
+      allEnded = CompletableFuture.allOf(allEnded, ended);
+      await(
+          CompletableFuture.anyOf(winner, ended)
+              .completeOnTimeout(false, HEAD_START_MS, TimeUnit.MILLISECONDS));
+      if (winner.isDone()) {
+        break;
+      }
+    }
+    await(CompletableFuture.anyOf(winner, allEnded));
+    Set<HostPort> ordered = new LinkedHashSet<>();
+    ordered.add(winner.getNow(candidates.iterator().next()));
+    ordered.addAll(candidates);
+    return ordered;
+  }
+
+  private static boolean isRetriable(@Nullable Throwable failure) {
+    return failure != null
+        && failure.getCause() instanceof ClusterException cause
+        && cause.error().isRetriable();
   }
 
   /** Makes a live broker the first that {@link #sendToAnyBroker} tries. */

@@ -34,6 +34,7 @@ public final class RegistryConnection {
 
   private static final String PREFIX = "schema.registry.";
   private static final int TIMEOUT_MS = 30_000;
+  private static final int PROBE_TIMEOUT_MS = 3_000;
   private static final Pattern LISTENER = Pattern.compile("(https?://)?(.*):(\\d+)");
 
   /** The nodes of one registry, the one that responded last first. */
@@ -41,6 +42,7 @@ public final class RegistryConnection {
 
   private final String authorization;
   private final RegistryClient client;
+  private boolean probed;
 
   /** Creates a connection without sending anything. */
   public RegistryConnection(List<HttpUrl> urls, Map<String, String> properties) {
@@ -157,7 +159,25 @@ public final class RegistryConnection {
     return client;
   }
 
+  /** Moves silent nodes to the end, so that a frozen one does not cost each command a timeout. */
+  private void probe() {
+    for (int left = nodes.size() - 1; left > 0; left--) {
+      RemoteRegistry node = nodes.get(0);
+      try {
+        new RemoteRegistry(node.url(), node.tls(), PROBE_TIMEOUT_MS)
+            .call(new HttpApi.Request("GET", "/", authorization, null, ""));
+        return;
+      } catch (IOException e) {
+        Collections.rotate(nodes, -1);
+      }
+    }
+  }
+
   private HttpApi.Response send(String method, String path, String body) {
+    if (!probed) {
+      probed = true;
+      probe();
+    }
     for (int left = nodes.size() - 1; ; left--) {
       try {
         HttpApi.Response response =
