@@ -1,5 +1,6 @@
 package io.castellan.server.init;
 
+import io.castellan.server.command.UserCommand;
 import io.castellan.server.config.env.PropertiesEscapes;
 import io.castellan.server.init.PlannedNode.Port;
 import java.nio.file.Path;
@@ -12,7 +13,7 @@ import java.util.stream.Collectors;
  * The texts of a cluster's config files. Names and passwords have no characters that need quoting.
  */
 final class ConfigTemplates {
-  static final String NODE_USER = "castellan-node";
+  static final String NODE_USER = UserCommand.NODE_USER;
 
   private final ClusterPlan plan;
 

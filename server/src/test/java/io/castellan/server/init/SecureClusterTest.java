@@ -189,6 +189,29 @@ class SecureClusterTest {
   }
 
   @Test
+  void aLockoutIsAnnouncedAndCanBeUndoneWithANodesLogin() throws Exception {
+    for (String verb : List.of("alter --password-stdin", "delete")) {
+      for (String user : List.of("admin", "castellan-node")) {
+        CommandRun run = run("other\n", "user " + verb + " " + user + " --profile prod");
+        assertEquals(2, run.exitCode(), run::toString);
+        assertTrue(run.err().contains(" as " + user + ". "), run::toString);
+      }
+    }
+    castellan("lost\n", "user alter admin --password-stdin --yes --profile prod");
+    assertEquals(1, run("", "user list --profile prod").exitCode());
+    CommandRun reset =
+        CommandRun.of(
+            "user",
+            "alter",
+            "admin",
+            "--password-file=" + root.resolve("prod/admin.password"),
+            "--bootstrap-server=" + address(1),
+            "--command-config=" + machine(1).resolve("console.properties"));
+    assertEquals(0, reset.exitCode(), reset::toString);
+    castellan("", "user list --profile prod");
+  }
+
+  @Test
   void noPortServesAClientWithoutALogin() throws Exception {
     for (int id = 1; id <= 3; id++) {
       Set<Integer> checked = new TreeSet<>();

@@ -50,6 +50,14 @@ final class AdminSession {
     return target.toString();
   }
 
+  /** Returns the SCRAM user of the profile or client file, if it has one. */
+  @Nullable String user() {
+    String mechanism = target.security().mechanism();
+    return mechanism != null && mechanism.startsWith("SCRAM")
+        ? ProfileCommand.userOf(target.security().jaas())
+        : null;
+  }
+
   ChangeBarrier barrier() {
     return barrier;
   }

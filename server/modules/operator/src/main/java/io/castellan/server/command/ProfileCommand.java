@@ -190,7 +190,7 @@ public final class ProfileCommand {
     return new Details(name, file.toString(), userOf(written.get("sasl.jaas.config")), shown);
   }
 
-  private static @Nullable String userOf(@Nullable String jaas) {
+  static @Nullable String userOf(@Nullable String jaas) {
     try {
       return jaas == null ? null : JaasSection.parse("KafkaClient", jaas).option("username");
     } catch (IllegalArgumentException e) {

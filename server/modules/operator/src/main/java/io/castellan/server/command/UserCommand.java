@@ -37,6 +37,9 @@ import picocli.CommandLine.Parameters;
       UserCommand.Delete.class
     })
 public final class UserCommand {
+  /** The user with which the nodes of {@code castellan init} log in to each other. */
+  public static final String NODE_USER = "castellan-node";
+
   private static final String MECHANISM_HELP = "Only SCRAM-SHA-256 or only SCRAM-SHA-512";
 
   @Command(name = "list", description = "List the users and their mechanisms")
@@ -136,6 +139,7 @@ public final class UserCommand {
       description = "Change a user's password, by default for each mechanism that it has")
   static final class Alter implements CommandAction {
     @Mixin Credential user = new Credential();
+    @Mixin Confirmation confirmation = new Confirmation();
     @Mixin AdminOptions options = new AdminOptions();
 
     @Override
@@ -144,6 +148,9 @@ public final class UserCommand {
       List<ScramUser> present = user.present(session);
       if (present.isEmpty()) {
         throw OperationException.notFound("User " + user.name + " does not exist.");
+      }
+      if (warnOfLockout(call.terminal(), session, user.name)) {
+        session.confirm(confirmation, "change the password of user " + user.name);
       }
       user.set(call.terminal(), session, present);
       return session.finishChanges();
@@ -194,6 +201,7 @@ public final class UserCommand {
       if (!found.isEmpty()) {
         session.preview(table(found));
         call.terminal().notice("A user's ACLs, quotas and open connections remain.");
+        byUser.keySet().forEach(name -> warnOfLockout(call.terminal(), session, name));
         session.confirm(
             confirmation, "delete " + part + AdminSession.subject("user", byUser.keySet()));
       }
@@ -203,6 +211,24 @@ public final class UserCommand {
                   "Deleted", part + "user", name, () -> operations(session).delete(name, own)));
       return session.finishChanges();
     }
+  }
+
+  /** Warns, and returns true, if the nodes or this command log in as the user. */
+  private static boolean warnOfLockout(Terminal terminal, AdminSession session, String name) {
+    if (name.equals(NODE_USER)) {
+      terminal.notice(
+          "The nodes log in to each other as "
+              + name
+              + ". Without the password in their files, new connections between them fail, and replication stops.");
+      return true;
+    } else if (name.equals(session.user())) {
+      terminal.notice(
+          "You are logged in as "
+              + name
+              + ". Profiles and files with the present password will stop working.");
+      return true;
+    }
+    return false;
   }
 
   private static List<String> mechanisms(@Nullable String chosen) {
