@@ -191,6 +191,19 @@ class RecordCommandsTest {
   }
 
   @Test
+  void anotherDelimiterKeepsLineFeedsInARecord() throws Exception {
+    create("files", 1, Map.of());
+    String file = "line\0\n".repeat(100_000);
+    ok(file, "produce files --delimiter=");
+    ok("a\nb\0c\0", "produce files -D \\0");
+    assertEquals(
+        List.of(file, "a\nb", "c"),
+        read("files").stream().map(each -> text(each.value())).toList());
+    assertEquals(file, ok("", "consume files -n 1 --delimiter="));
+    assertEquals("a\nb;c;", ok("", "consume files -e --from 1 -D ;"));
+  }
+
+  @Test
   void writtenJsonKeepsItsNumbers() throws Exception {
     create("written", 1, Map.of());
     ok(

@@ -29,6 +29,9 @@ class AdminArgumentsTest {
           group seek g --to end --shift-by 1 | either --to or --shift-by
           group seek g --to @1738333800 | seconds
           consume t --from @1738333800 | seconds
+          produce t -D ab | one ASCII character
+          produce t -D : -K :: | within a line
+          consume t -D : --json | cannot be used
           group seek g --to yesterday | --to must be
           group seek g --to end --topic t: | orders:0,1
           user create a --mechanism plain | SCRAM-SHA-256 or

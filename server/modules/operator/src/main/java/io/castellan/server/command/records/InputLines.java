@@ -25,6 +25,7 @@ final class InputLines implements AutoCloseable {
   private static final long SIGNAL_MS = 100;
 
   private final InputStream in;
+  private final byte[] delimiter;
   private final BoundedWorkerPool reader = new BoundedWorkerPool("input", 1, 1);
   private CompletableFuture<Integer> reading;
   private byte[] chunk = new byte[CHUNK_BYTES];
@@ -36,8 +37,10 @@ final class InputLines implements AutoCloseable {
 
   private boolean ended;
 
-  InputLines(InputStream in) {
+  /** The delimiter is one byte, or none if the whole stream is one line. */
+  InputLines(InputStream in, byte[] delimiter) {
     this.in = in;
+    this.delimiter = delimiter;
     reading = readInto(spare);
   }
 
@@ -71,10 +74,10 @@ final class InputLines implements AutoCloseable {
     return true;
   }
 
-  /** Returns the next line without its line feed, or null if none has arrived in full. */
+  /** Returns the next line without its delimiter, or null if none has arrived in full. */
   byte @Nullable [] next() throws IOException {
     int start = unread.readerIndex();
-    int found = unread.bytesBefore((byte) '\n');
+    int found = delimiter.length == 0 ? -1 : unread.bytesBefore(delimiter[0]);
     int length = found < 0 ? unread.readableBytes() : found;
     unread.skipBytes(found < 0 ? length : length + 1);
     if (found >= 0 && partial.size() == 0) {

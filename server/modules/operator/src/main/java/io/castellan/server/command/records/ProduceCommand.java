@@ -151,7 +151,7 @@ public final class ProduceCommand implements CommandAction {
             : textParser(keys, values, headers);
     var writer = new TopicWriter(leaders, topic, compression);
     call.resources().add(new ShutdownInterrupt());
-    if (call.terminal().interactive()) {
+    if (call.terminal().interactive() && options.delimiter == null) {
       call.terminal().notice("Type one record on each line, and end with Ctrl-D.");
     }
     send(call.terminal().in(), parser, writer);
@@ -160,9 +160,9 @@ public final class ProduceCommand implements CommandAction {
     return outcome.failure() == null ? 0 : 1;
   }
 
-  private static void send(InputStream in, LineParser parser, TopicWriter writer) {
+  private void send(InputStream in, LineParser parser, TopicWriter writer) {
     long number = 1;
-    try (var lines = new InputLines(in)) {
+    try (var lines = new InputLines(in, options.delimiterBytes())) {
       while (!lines.hasEnded() && !writer.hasFailed()) {
         boolean arrived = lines.await(writer.isIdle() ? Long.MAX_VALUE : PAUSE_MS);
         if (!lines.hasEnded()) {

@@ -36,6 +36,13 @@ final class RecordOptions {
   @Nullable String separator;
 
   @Option(
+      names = {"-D", "--delimiter"},
+      paramLabel = "CHAR",
+      description =
+          "What ends a record, such as \\0 (default: \\n). With '', nothing does, so a whole file is one record")
+  @Nullable String delimiter;
+
+  @Option(
       names = "--null-marker",
       paramLabel = "TEXT",
       description = "The text that stands for a null key, or for a null value (a tombstone)")
@@ -64,8 +71,12 @@ final class RecordOptions {
     refuseIf(
         json && (separator != null || nullMarker != null),
         "--json cannot be used with --key-separator or --null-marker");
+    refuseIf(json && delimiter != null, "--json cannot be used with --delimiter");
+    refuseIf(delimiterBytes().length > 1, "--delimiter must be one ASCII character, or empty");
+    String end = new String(delimiterBytes(), UTF_8);
     refuseIf(
-        separator != null && (separator.isEmpty() || separator.contains("\n")),
+        separator != null
+            && (separator.isEmpty() || (!end.isEmpty() && unescape(separator).contains(end))),
         "--key-separator must be some text within a line");
     refuseIf(timeoutSeconds < 1, "--retry-timeout must be at least 1");
     refuseIf(
@@ -74,7 +85,15 @@ final class RecordOptions {
   }
 
   byte @Nullable [] separatorBytes() {
-    return separator == null ? null : separator.replace("\\t", "\t").getBytes(UTF_8);
+    return separator == null ? null : unescape(separator).getBytes(UTF_8);
+  }
+
+  byte[] delimiterBytes() {
+    return (delimiter == null ? "\n" : unescape(delimiter)).getBytes(UTF_8);
+  }
+
+  private static String unescape(String text) {
+    return text.replace("\\t", "\t").replace("\\n", "\n").replace("\\0", "\0");
   }
 
   TopicLeaders leaders(Invocation call, ClusterClient cluster, List<String> topics)

@@ -34,6 +34,7 @@ final class TextRecordPrinter implements RecordPrinter {
   private final RecordOptions options;
   private final List<Column> columns;
   private final byte[] separator;
+  private final byte[] delimiter;
 
   TextRecordPrinter(
       OutputStream out, boolean displayed, RecordOptions options, List<Column> chosen) {
@@ -45,6 +46,7 @@ final class TextRecordPrinter implements RecordPrinter {
             ? chosen
             : options.separator == null ? List.of(Column.VALUE) : List.of(Column.KEY, Column.VALUE);
     separator = Objects.requireNonNullElse(options.separatorBytes(), new byte[] {'\t'});
+    delimiter = options.delimiterBytes();
   }
 
   @Override
@@ -72,7 +74,7 @@ final class TextRecordPrinter implements RecordPrinter {
         case VALUE -> field(candidate.value(), options.valueFormat);
       }
     }
-    out.write('\n');
+    out.write(delimiter);
   }
 
   private void headers(List<RecordHeader> headers) throws IOException {
