@@ -204,6 +204,16 @@ class RecordCommandsTest {
   }
 
   @Test
+  void lagIsPrintedAsJson() throws Exception {
+    create("behind", 1, Map.of());
+    ok("a\nb\nc\n", "produce behind");
+    ok("", "consume behind -n 1 -g late");
+    assertEquals(
+        "[{\"group\":\"late\",\"topic\":\"behind\",\"partition\":0,\"lag\":2}]\n",
+        ok("", "lag --group late --json"));
+  }
+
+  @Test
   void writtenJsonKeepsItsNumbers() throws Exception {
     create("written", 1, Map.of());
     ok(

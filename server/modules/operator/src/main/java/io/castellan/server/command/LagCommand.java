@@ -12,8 +12,11 @@ import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.groups.LagReport;
 import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Stack;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -59,6 +62,10 @@ public final class LagCommand implements CommandAction {
           "Refresh every SECONDS (default: 2), and show the consumption rate and the time to catch up")
   int watchIntervalSeconds;
 
+  @Mixin OutputOptions output = new OutputOptions();
+
+  record JsonRow(String group, String topic, int partition, long lag) {}
+
   @Override
   public int run(Invocation call) throws IOException, InterruptedException {
     ClusterTarget target = cluster.resolve(call);
@@ -83,21 +90,22 @@ public final class LagCommand implements CommandAction {
       TimeUnit.MILLISECONDS.sleep(RETRY_MS);
       report = LagReport.fetch(kafka, group);
     }
-    table.print(report.entries(), System.nanoTime());
+    print(report, table, terminal);
     errors(report).forEach(terminal::notice);
     return report.failures().isEmpty() ? 0 : 1;
   }
 
   private int watch(KafkaClusterClient kafka, LagTable table, Terminal terminal)
       throws InterruptedException {
+    Consumer<String> problems = output.isJson() ? terminal::notice : terminal::print;
     while (!Thread.currentThread().isInterrupted()) {
       try {
         LagReport report = LagReport.fetch(kafka, group);
-        terminal.out().print(CLEAR_SCREEN);
-        table.print(report.entries(), System.nanoTime());
-        errors(report).forEach(terminal::print);
+        terminal.out().print(output.isJson() ? "" : CLEAR_SCREEN);
+        print(report, table, terminal);
+        errors(report).forEach(problems);
       } catch (OperationException failure) {
-        terminal.print("Cannot reach any broker: " + failure.getMessage());
+        problems.accept("Cannot reach any broker: " + failure.getMessage());
       }
       if (terminal.out().checkError()) { // It flushes, and finds a reader that has gone.
         break;
@@ -105,6 +113,21 @@ public final class LagCommand implements CommandAction {
       TimeUnit.SECONDS.sleep(watchIntervalSeconds);
     }
     return 0;
+  }
+
+  private void print(LagReport report, LagTable table, Terminal terminal) {
+    List<JsonRow> rows =
+        report.entries().stream()
+            .map(
+                each ->
+                    new JsonRow(
+                        each.group(),
+                        each.partition().topic(),
+                        each.partition().partition(),
+                        each.position().lag(each.log())))
+            .sorted(Comparator.comparingLong(JsonRow::lag).reversed())
+            .toList();
+    output.print(terminal, rows, () -> table.print(report.entries(), System.nanoTime()));
   }
 
   private static Stream<String> errors(LagReport report) {
