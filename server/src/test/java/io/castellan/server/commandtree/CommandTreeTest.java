@@ -53,6 +53,10 @@ class CommandTreeTest {
       statsu                         | Did you mean status?
       profile lst                    | Did you mean list?
       profile                        | usage: castellan profile
+      topic --profile p list         | Put --profile after the subcommand
+      consume --topic t              | Give the topic without --topic
+      produce t --value-format avro  | --value-format must be one of text, hex, schema,
+      consume t --print key,size     | --print must be one of topic,
       backup list --form x           | Unknown option --form. Did you mean --from?
       backup                         | --to is required
       backup --to x list --from x    | Put the options after list

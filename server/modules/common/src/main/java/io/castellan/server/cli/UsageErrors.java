@@ -4,10 +4,12 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigNameTypoSuggester;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.OverwrittenOptionException;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -55,6 +57,13 @@ public final class UsageErrors {
       return name(e.getArgSpec()) + " takes no value";
     } else if (e.getArgSpec() != null && e.getArgSpec().typeInfo().isMap()) {
       return name(e.getArgSpec()) + " requires KEY=VALUE";
+    } else if (e.getArgSpec() != null && message.startsWith("Invalid value")) {
+      Class<?> type = e.getArgSpec().auxiliaryTypes()[0];
+      if (type.isEnum()) {
+        return name(e.getArgSpec())
+            + " must be one of "
+            + String.join(", ", e.getArgSpec().completionCandidates()).toLowerCase(Locale.ROOT);
+      }
     }
     return message
         .replaceFirst("(?s)should be specified without .*", "takes no value")
@@ -64,6 +73,16 @@ public final class UsageErrors {
   private static String unexpected(CommandLine command, String word) {
     if (word.startsWith("-")) {
       String option = printable(word);
+      if (!(command.getCommand() instanceof CommandAction)
+          && command.getSubcommands().values().stream()
+              .anyMatch(child -> child.getCommandSpec().optionsMap().containsKey(option))) {
+        return "Put " + option + " after the subcommand";
+      }
+      List<PositionalParamSpec> positionals = command.getCommandSpec().positionalParameters();
+      // Apache's tools take --topic and --group.
+      if (!positionals.isEmpty() && option.equalsIgnoreCase("--" + name(positionals.get(0)))) {
+        return "Give the " + option.substring(2) + " without " + option;
+      }
       List<String> known =
           command.getCommandSpec().optionsMap().keySet().stream()
               .filter(name -> name.startsWith("--"))

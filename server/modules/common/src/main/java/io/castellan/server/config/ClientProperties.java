@@ -33,6 +33,16 @@ public record ClientProperties(
           "amqp.password",
           "zookeeper.digest");
 
+  /** librdkafka's keys, and those of Java's clients for the same purpose. */
+  private static final Map<String, String> LIBRDKAFKA_KEYS =
+      Map.of(
+          "sasl.password",
+          "sasl.jaas.config",
+          "ssl.ca.location",
+          "ssl.truststore.location",
+          "ssl.key.location",
+          "ssl.keystore.location");
+
   /**
    * Reads a file, and warns of its syntax and of keys that seem misspelled.
    *
@@ -45,7 +55,13 @@ public record ClientProperties(
     diagnostics.warnings().forEach(warnings);
     for (String key : diagnostics.lines().keySet()) {
       String meant = intendedKey(key);
-      if (meant != null && !source.values().containsKey(meant)) {
+      if (LIBRDKAFKA_KEYS.containsKey(key)) {
+        if (!source.values().containsKey(LIBRDKAFKA_KEYS.get(key))) {
+          warnings.accept(
+              "%s: %s is a key of librdkafka and kcat, and is ignored. Use Java's %s"
+                  .formatted(file, key, LIBRDKAFKA_KEYS.get(key)));
+        }
+      } else if (meant != null && !source.values().containsKey(meant)) {
         warnings.accept(file + ": " + diagnostics.unknownKey(key, meant));
       }
     }

@@ -105,6 +105,16 @@ class ClusterArgumentsTest {
   }
 
   @Test
+  void aFileForKcatIsRecognized() throws IOException {
+    resolve("a", "sasl.password=secret", null, null);
+    assertEquals(
+        "castellan: "
+            + home.resolve("client")
+            + ": sasl.password is a key of librdkafka and kcat, and is ignored. Use Java's sasl.jaas.config\n",
+        said.toString(UTF_8));
+  }
+
+  @Test
   void onlyMisspelledKeysGetAWarning() throws IOException {
     resolve(
         "a",
