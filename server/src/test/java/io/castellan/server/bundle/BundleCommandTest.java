@@ -173,6 +173,13 @@ class BundleCommandTest {
   }
 
   @Test
+  void clusterIdIsShown() {
+    assertEquals(
+        "cluster.id=abcdef\n",
+        new Redactor().settings(Map.of("cluster.id", "abcdef"), ConfigSecrets::isPublic));
+  }
+
+  @Test
   void registryShowsItsBrokersButNotItsLogin() {
     assertEquals(
         "kafkastore.bootstrap.servers=a:1\nkafkastore.sasl.jaas.config=[hidden]\n",

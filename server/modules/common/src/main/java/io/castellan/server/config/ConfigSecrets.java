@@ -18,6 +18,7 @@ public final class ConfigSecrets {
     return ValueCleanupRules.ofKafka(key.replaceFirst("^kafkastore\\.", ""))
             != ValueCleanupRules.SECRET
         || ValueCleanupRules.ofZooKeeper(key) != ValueCleanupRules.SECRET
+        || key.equals("cluster.id")
         || isPublic(ConfigTable.console().find(key))
         || isPublic(ConfigTable.topic().find(key));
   }
