@@ -80,6 +80,11 @@ class HealthCommandTest {
       cluster.kill(3);
       assertFalse(run("").exitCode() == 0, "although the leader has only just heard from it");
       Await.eventually(() -> expect(1, "the quorum would be lost, with 1 of 3", "--can-stop 2"));
+
+      // The only broker that is left does not answer DescribeQuorum.
+      cluster.kill(4);
+      cluster.kill(2);
+      Await.eventually(() -> expect(4, "The metadata quorum has no leader (critical", ""));
     }
   }
 

@@ -87,7 +87,7 @@ record BrokerSurvey(
     long askedMs = Clock.SYSTEM.monotonicMs();
     while (true) {
       long waitedMs = Clock.SYSTEM.monotonicMs() - askedMs;
-      QuorumHealth quorum = new MetadataQuorumProbe().describe(kafka, responding());
+      QuorumHealth quorum = new MetadataQuorumProbe(true).describe(kafka, responding());
       if (quorum == null) {
         throw OperationException.unavailable("The metadata quorum has no leader.");
       }

@@ -53,7 +53,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
   private final LagSource lags;
   private final StateUsageProbe stateProbe;
   private final HangingTransactionFinder transactions = new HangingTransactionFinder();
-  private final MetadataQuorumProbe quorumProbe = new MetadataQuorumProbe();
+  private final MetadataQuorumProbe quorumProbe;
 
   /**
    * Whether the user has Describe permission on the cluster, as last reported by a broker. The
@@ -70,6 +70,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
     restrictsAccess = access != null && access.restrictsAccess();
     requiresLogin = cluster.config().requiresLogin();
     this.lags = lags;
+    quorumProbe = new MetadataQuorumProbe(false);
     stateProbe = new StateUsageProbe(servers);
     zooKeeper = cluster.config().zooKeeper() == null ? null : new ZooKeeperSession(cluster, null);
     mayDescribeCluster = !restrictsAccess;
@@ -82,6 +83,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
     requiresLogin = false;
     lags = (kafka, metadata, skipped) -> null;
     stateProbe = new StateUsageProbe(servers);
+    quorumProbe = new MetadataQuorumProbe(true);
     zooKeeper = null;
   }
 

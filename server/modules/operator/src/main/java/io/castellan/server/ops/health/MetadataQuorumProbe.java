@@ -25,7 +25,19 @@ final class MetadataQuorumProbe {
    */
   private static final long RETRY_AFTER_TIMEOUT_MS = 45_000;
 
+  private final boolean separate;
   private volatile long retryAtMs = Long.MIN_VALUE;
+
+  /**
+   * Creates a probe.
+   *
+   * @param separate whether to ask on the connection for records, so that other requests do not
+   *     time out behind this one. Only for a client that reads no records meanwhile, because a slow
+   *     read would look like a missing leader.
+   */
+  MetadataQuorumProbe(boolean separate) {
+    this.separate = separate;
+  }
 
   /**
    * Returns the state of the KRaft metadata quorum, or null if it has no leader.
@@ -42,7 +54,12 @@ final class MetadataQuorumProbe {
       return null;
     }
     CompletableFuture<DescribeQuorum.Response> request =
-        kafka.sendAsync(reachable.get(reachable.size() - 1), MetadataCalls.quorum());
+        KafkaErrorTranslator.translating(
+            () ->
+                kafka
+                    .cluster()
+                    .sendAsync(
+                        reachable.get(reachable.size() - 1), MetadataCalls.quorum(), separate));
     DescribeQuorum.Response response;
     try {
       response = KafkaClusterClient.await(BrokerReachabilityProbe.withTimeout(request));
