@@ -34,6 +34,7 @@ start() {
     -Dcastellan.progressFile="$progress" "$sides" "${main[@]}" run "${arguments[@]}" >"$out" 2>&1 </dev/null 7<&- &
   pid=$!
   echo $pid >"$pid_file" || { say "cannot write the pid file $pid_file. Check its permissions, or set CASTELLAN_PID_FILE"; kill $pid; exit 1; }
+  given_names >"$pid_file.names"
   wait_until_ready $pid "$ready" 1
   status=$?
   exec 7<&-
@@ -71,7 +72,7 @@ report_start() {
     *)
       wait "$pid"
       status=$?
-      [ "$(read_pid "$pid_file")" != "$pid" ] || rm -f "$pid_file"
+      [ "$(read_pid "$pid_file")" != "$pid" ] || rm -f "$pid_file"{,.names}
       tail -n 5 "$out" >&2
       [ -s "$out" ] || tail -n 1 "$log" 2>/dev/null | grep 'failed to start' >&2
       say "failed to start. See $log and $out"
@@ -90,7 +91,7 @@ stop() {
     refuse "no daemon has exactly these files. Run castellan $command with all the options of the one that you mean" "${overlapping[@]}"
   fi
   [ ${#selected[@]} -eq 0 ] || stop_daemons "${selected[@]}"
-  stale_pid_files | while IFS= read -r file; do rm -f "$file"; done
+  stale_pid_files | while IFS= read -r file; do rm -f "$file"{,.names}; done
   if [ ${#selected[@]} -eq 0 ]; then
     if [ -n "$active_service" ]; then say "nothing was stopped"; else say "not running"; fi
     [ "$command" = restart ] || report_other_servers

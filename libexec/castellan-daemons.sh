@@ -235,7 +235,7 @@ stop_daemon() {
     say "pid $1 is still running ${CASTELLAN_STOP_TIMEOUT:-60} s after SIGTERM. Check its log, or raise CASTELLAN_STOP_TIMEOUT"
     exit 1
   fi
-  [ "$(read_pid "$server_pid_file")" != "$1" ] || rm -f "$server_pid_file"
+  [ "$(read_pid "$server_pid_file")" != "$1" ] || rm -f "$server_pid_file"{,.names}
 }
 
 # stop_daemons PID...: stops the brokers first, because their controlled shutdown needs ZooKeeper.

@@ -171,6 +171,34 @@ use_given_options() {
   restart_options=(${overrides[@]+"${overrides[@]}"})
 }
 
+# Prints an id of this command's files, and then the names of its options and variables, one on each line.
+given_names() {
+  local name length
+  second_daemon_name && echo
+  set -- ${overrides[@]+"${overrides[@]}"}
+  while [ $# -gt 0 ]; do
+    option_name "$@"
+    printf '%s\n' "$name"
+    shift "$length"
+  done
+  variable_names | tr , '\n'
+}
+
+# A daemon that has died has taken the values with it, and only their names remain beside its pid file.
+require_options_of_dead_daemon() {
+  local file id missing=""
+  while IFS= read -r file; do
+    read -r id 2>/dev/null <"$file.names" || continue
+    if [ "$id" = "$(second_daemon_name)" ]; then
+      missing=$(grep -vxF -e "$(given_names)" "$file.names")
+      break
+    fi
+    [ -n "$named" ] || missing="other config files"
+  done <<<"$(stale_pid_files)"
+  [ -z "$missing" ] ||
+    wrong "the daemon is no longer running, and was started with ${missing//$'\n'/, }. Give the same again, or run castellan start to do without"
+}
+
 # as_daemon COMMAND: runs castellan check or start for the new daemon. The variables are exported, because those of env show in ps.
 as_daemon() (
   set -- "$BASH" "$CASTELLAN_HOME/bin/castellan" "$1" "${restart_files[@]}" ${restart_options[@]+"${restart_options[@]}"}
@@ -200,6 +228,7 @@ restart() {
   local pid errors status directory=$PWD mask="" kept="" changed="" variables=() adopted_options=() adopted_class_path=""
   select_for_restart
   if [ -z "$pid" ]; then
+    require_options_of_dead_daemon
     stop
     start
     return

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.scripts.ShellScriptRunner.ScriptResult;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -163,6 +164,35 @@ class DaemonCommandsTest {
     assertTrue(
         said.contains("keeping --amqp, --override ssl.key.password, --schema-registry, "), said);
     assertTrue(said.contains("CASTELLAN_OPTS") && !said.contains("secret"), said);
+  }
+
+  @Test
+  void restartAfterACrashAsksForTheOptionsAgain() throws Exception {
+    release.environment.put("CASTELLAN_OPTS", "-Dpassword=secret");
+    kill(release.startDaemon("castellan", "start", "--amqp", "--override", "a=secret"));
+    release.environment.remove("CASTELLAN_OPTS");
+
+    ScriptResult refused = release.run("castellan", "restart", "--amqp");
+
+    assertEquals(2, refused.exitCode());
+    assertTrue(refused.err().contains("with --override a, CASTELLAN_OPTS. "), refused.err());
+    assertFalse(
+        Files.readString(release.home.resolve("data/castellan.pid.names")).contains("secret"));
+    release.environment.put("CASTELLAN_OPTS", "-Dpassword=new");
+    assertTrue(isRunning(release.startDaemon("castellan", "restart", "--amqp", "--override=a=1")));
+  }
+
+  @Test
+  void restartAfterACrashDoesNotStartTheSamplesInstead() throws Exception {
+    kill(release.startDaemon("castellan", "start", "--zoo-cfg", first));
+
+    assertEquals(2, release.run("castellan", "restart").exitCode());
+    assertTrue(isRunning(release.startDaemon("castellan", "restart", "--zoo-cfg", first)));
+  }
+
+  private static void kill(long pid) throws Exception {
+    ProcessHandle.of(pid).orElseThrow().destroyForcibly();
+    Await.until("the daemon has ended", () -> !isRunning(pid));
   }
 
   @Test
