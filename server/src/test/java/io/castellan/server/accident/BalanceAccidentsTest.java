@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.balance.AutoBalancer;
@@ -30,6 +29,7 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.testing.Await;
 import java.nio.file.Path;
@@ -469,7 +469,7 @@ class BalanceAccidentsTest {
             (broker, call) ->
                 call.map(
                     result ->
-                        result instanceof DescribeConfigs.Response
+                        result instanceof DescribedConfig
                             ? frozen.updateAndGet(first -> first == null ? result : first)
                             : result));
     BalancePlan later = plan(client, BalanceGoal.REBALANCE);
