@@ -5,6 +5,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.KeyReport;
+import io.castellan.server.config.PortOffset;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.Settings;
@@ -113,7 +114,7 @@ public record ServerConfig(
     addWarnings(warnings, brokerFile.toString(), config.kafkaReport());
     return SideDoors.closeSampleZooKeeper(config)
         .withWarnings(warnings)
-        .withBrokersAmqp(AmqpConfig.withOffset(environment, commandLine.portOffset()), false);
+        .withBrokersAmqp(environment, commandLine.portOffset(), false);
   }
 
   /** Returns a copy with the config that preparing a KRaft node's directories has produced. */
@@ -135,13 +136,14 @@ public record ServerConfig(
    *     belong to a RabbitMQ on the same machine
    * @throws ConfigException naming the file, line and key
    */
-  public ServerConfig withBrokersAmqp(Map<String, String> environment, boolean readsEtc) {
+  public ServerConfig withBrokersAmqp(
+      Map<String, String> environment, PortOffset offset, boolean readsEtc) {
     if (broker == null || !broker.settings().getBoolean(AMQP_ENABLE)) {
       return this;
     }
     // Not a directory of its own, which Apache Kafka would take for a damaged partition.
     Path dataDir = broker.logs().dirs().get(0).toAbsolutePath();
-    Map<String, String> variables = new HashMap<>(environment);
+    Map<String, String> variables = new HashMap<>(AmqpConfig.withOffset(environment, offset));
     if (!readsEtc) {
       variables.put("SYS_PREFIX", dataDir.toString());
     }
