@@ -42,7 +42,7 @@ final class BackupInspector implements CopyContext.Action {
   }
 
   static String describe(BackupManifest backup) {
-    BackupManifest.Extras extras = backup.extras();
+    BackupExtras extras = backup.extras();
     return "%s is %s: %s, %s, %s, %s, %s."
         .formatted(
             backup.title(),

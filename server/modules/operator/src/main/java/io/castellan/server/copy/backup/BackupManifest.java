@@ -2,8 +2,6 @@ package io.castellan.server.copy.backup;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.time;
 
-import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
-import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.core.CopyTail;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -30,7 +28,7 @@ record BackupManifest(
     String clusterId,
     Map<String, StoredTopic> topics,
     List<Extent> extents,
-    Extras extras,
+    BackupExtras extras,
     List<String> problems) {
   static final int FORMAT = 1;
 
@@ -61,24 +59,8 @@ record BackupManifest(
     }
   }
 
-  /** AMQP's definitions, and the topics that their streams have created. */
-  record AmqpPart(Blob definitions, List<String> streamTopics) {}
-
-  /** Everything but topics. Each backup has all of it. */
-  record Extras(
-      Map<String, List<Commit>> groups,
-      List<AclCreation> acls,
-      @Nullable AmqpPart amqp,
-      List<Blob> znodes) {
-    static final Extras NONE = new Extras(Map.of(), List.of(), null, List.of());
-  }
-
   Stream<Blob> blobs() {
-    return Stream.of(
-            extents.stream().map(Extent::blob),
-            Stream.ofNullable(extras.amqp).map(AmqpPart::definitions),
-            extras.znodes.stream())
-        .flatMap(blobs -> blobs);
+    return Stream.concat(extents.stream().map(Extent::blob), extras.blobs());
   }
 
   String title() {

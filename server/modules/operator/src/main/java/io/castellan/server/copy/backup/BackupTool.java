@@ -2,10 +2,7 @@ package io.castellan.server.copy.backup;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 
-import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.copy.AclCopier;
 import io.castellan.server.copy.ClusterSource;
 import io.castellan.server.copy.ClusterTopics;
 import io.castellan.server.copy.Copier;
@@ -13,16 +10,11 @@ import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyCursor;
 import io.castellan.server.copy.CopyRate;
 import io.castellan.server.copy.CopyReport;
-import io.castellan.server.copy.GroupOffsetCopier;
-import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.TopicChoice;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.StoreConfig;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -103,12 +95,10 @@ public final class BackupTool implements CopyContext.Action {
     Map<String, TopicSpec> copied = define(found, writer, report);
 
     // Before the records, so that no group is ahead of them.
-    var extras =
-        new BackupManifest.Extras(
-            groups(client, copied.keySet(), writer),
-            acls(client, chosen, report),
-            definitions(writer),
-            znodes(writer, context));
+    var collector = new ExtrasCollector(servers, topics, context, writer::add);
+    BackupExtras extras =
+        collector.collect(client, copied.keySet(), writer.topics(), writer.earlier());
+    collector.differences().forEach(difference -> problems.add(difference.text()));
     Copier copier =
         new Copier(
             new ClusterSource(client, copied::get, policy.bytesPerSecond(), context.resources()),
@@ -170,73 +160,5 @@ public final class BackupTool implements CopyContext.Action {
               }
             });
     return copied;
-  }
-
-  /**
-   * Kafka deletes a topic's offsets with it, so those of a topic that is not copied are the earlier
-   * ones.
-   */
-  private Map<String, List<Commit>> groups(
-      ClusterClient client, Set<String> copied, BackupWriter writer) throws InterruptedException {
-    Map<String, List<Commit>> groups = new TreeMap<>();
-    problems.addAll(
-        CopyContext.retry(
-            servers.patienceMs(),
-            () -> {
-              List<String> failures = new ArrayList<>();
-              groups.putAll(GroupOffsetCopier.read(client, copied::contains, failures::add));
-              return failures;
-            }));
-    writer
-        .earlier()
-        .groups()
-        .forEach(
-            (group, commits) ->
-                commits.stream()
-                    .filter(
-                        commit ->
-                            !copied.contains(commit.topic())
-                                && writer.topics().contains(commit.topic()))
-                    .forEach(
-                        commit ->
-                            groups.computeIfAbsent(group, key -> new ArrayList<>()).add(commit)));
-    return groups;
-  }
-
-  private List<AclCreation> acls(
-      ClusterClient client, Predicate<String> chosen, CopyReport report) {
-    try {
-      return AclCopier.read(client, chosen, "cluster");
-    } catch (ClusterException e) {
-      if (e.error().isRetriable()) {
-        problems.add(e.getMessage());
-      } else if (e.error() != ErrorCode.SECURITY_DISABLED) {
-        report.notice(e.getMessage());
-      }
-      return List.of();
-    }
-  }
-
-  private BackupManifest.@Nullable AmqpPart definitions(BackupWriter writer) {
-    DefinitionsApi api = servers.amqp();
-    try {
-      return api == null
-          ? null
-          : new BackupManifest.AmqpPart(
-              writer.add(Unpooled.wrappedBuffer(api.export())), api.streamTopics());
-    } catch (IOException e) {
-      problems.add(String.valueOf(e.getMessage()));
-      return null;
-    }
-  }
-
-  private List<Blob> znodes(BackupWriter writer, CopyContext context) throws IOException {
-    ZnodeCopier tree = servers.zooKeeper(context);
-    try {
-      return tree == null ? List.of() : tree.save(writer);
-    } catch (ClusterException e) {
-      problems.add(e.getMessage());
-      return List.of();
-    }
   }
 }

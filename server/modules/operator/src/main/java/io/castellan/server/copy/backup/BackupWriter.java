@@ -43,7 +43,7 @@ final class BackupWriter implements BatchSink {
   private final Map<String, StoredTopic> topics = new TreeMap<>();
   private final List<Extent> extents = new ArrayList<>();
   private final ByteBuf object = Unpooled.buffer();
-  private final BackupManifest.Extras earlier;
+  private final BackupExtras earlier;
   private @Nullable String parent;
   private int number = 1;
   private String objectKey;
@@ -63,12 +63,12 @@ final class BackupWriter implements BatchSink {
       number = last.number() + 1;
       topics.putAll(last.topics());
     }
-    earlier = last == null ? BackupManifest.Extras.NONE : last.extras();
+    earlier = last == null ? BackupExtras.NONE : last.extras();
     objectKey = BackupStore.newDataKey(number);
   }
 
   /** Returns the previous backup's. */
-  BackupManifest.Extras earlier() {
+  BackupExtras earlier() {
     return earlier;
   }
 
@@ -176,12 +176,12 @@ final class BackupWriter implements BatchSink {
     commit(false, earlier, List.of());
   }
 
-  BackupManifest finish(BackupManifest.Extras extras, List<String> problems) throws IOException {
+  BackupManifest finish(BackupExtras extras, List<String> problems) throws IOException {
     return commit(true, extras, problems);
   }
 
-  private BackupManifest commit(
-      boolean finished, BackupManifest.Extras extras, List<String> problems) throws IOException {
+  private BackupManifest commit(boolean finished, BackupExtras extras, List<String> problems)
+      throws IOException {
     var manifest =
         new BackupManifest(
             BackupManifest.FORMAT,

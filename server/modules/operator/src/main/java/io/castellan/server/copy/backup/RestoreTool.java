@@ -292,7 +292,7 @@ public final class RestoreTool implements CopyContext.Action {
 
   /** After the topics, because ACLs can lock this user out. */
   private void restoreExtras(
-      BackupStore backups, BackupManifest.Extras extras, ClusterClient client, CopyContext context)
+      BackupStore backups, BackupExtras extras, ClusterClient client, CopyContext context)
       throws IOException {
     CopyReport report = context.report();
     boolean isEverything = topics.isEverything() && as.equals("*");

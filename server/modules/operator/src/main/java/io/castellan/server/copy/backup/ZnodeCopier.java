@@ -124,7 +124,7 @@ final class ZnodeCopier {
     }
   }
 
-  List<Blob> save(BackupWriter writer) throws IOException {
+  List<Blob> save(BackupExtras.BlobSink writer) throws IOException {
     requireRoot();
     List<Blob> blobs = new ArrayList<>();
     List<Znode> unsaved = new ArrayList<>();

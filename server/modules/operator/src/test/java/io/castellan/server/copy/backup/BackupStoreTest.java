@@ -56,7 +56,7 @@ class BackupStoreTest {
   }
 
   private static BackupManifest finish(BackupWriter writer) throws IOException {
-    return writer.finish(BackupManifest.Extras.NONE, List.of());
+    return writer.finish(BackupExtras.NONE, List.of());
   }
 
   private String restore(String key) throws Exception {
