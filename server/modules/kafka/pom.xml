@@ -26,12 +26,6 @@
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>apache5-client</artifactId>
     </dependency>
-    <!-- The SDK looks for it to assume a role. -->
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>sts</artifactId>
-      <scope>runtime</scope>
-    </dependency>
     <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-common</artifactId>

@@ -102,8 +102,8 @@ public final class CommandTree {
       case "rebalance" -> new BalanceOptions();
       case "drain" -> new BalanceOptions.Drain();
       case "mirror" -> new MirrorTool();
-      case "backup" -> BackupTool.command(config -> new S3Store(S3Config.parse(config)));
-      case "restore" -> new RestoreTool(config -> new S3Store(S3Config.parse(config)));
+      case "backup" -> BackupTool.command(config -> new S3Store(S3Config.forCommand(config)));
+      case "restore" -> new RestoreTool(config -> new S3Store(S3Config.forCommand(config)));
       case "migrate" -> new MigrateOptions();
       case "remote-orphans" -> new OrphanOptions();
       case "import-rabbitmq" -> new ImportOptions();

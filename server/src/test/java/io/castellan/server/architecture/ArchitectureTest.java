@@ -335,9 +335,9 @@ class ArchitectureTest {
                 type -> type.getName().matches(".*\\.(Log4j[12]File|LogConfigAdapter)(\\$.*)?")),
             "org.apache.log4j.Logger"),
         new Rule(
-            "AWS's SDK loads only with the S3 store",
+            "AWS's SDK loads only with the S3 store or an IAM login",
             noClasses()
-                .that(not(in("server.kafka.tier.s3")))
+                .that(not(in("server.aws", "server.kafka.tier.s3")))
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("software.amazon.."),
@@ -508,7 +508,7 @@ class ArchitectureTest {
         onlyUsedIn(
             "BlockingHttpClient is the HTTP client",
             "org\\.apache\\.hc\\..*|java\\.net\\.http\\..*|.*\\.Https?URLConnection",
-            in("server.http", "server.kafka.tier.s3"),
+            in("server.http", "server.aws"),
             "java.net.http.HttpClient"),
         onlyUsedIn(
             "one package parses HTTP requests and their targets",

@@ -26,7 +26,7 @@ final class StoreOptions {
       names = "--store-config",
       paramLabel = "FILE",
       description =
-          "For S3, the keys of tiered storage, such as s3.endpoint.url, with or without rsm.config.storage. (default: the AWS_* variables)")
+          "For S3, the keys of tiered storage, such as s3.endpoint.url, with or without rsm.config.storage. (default: AWS's variables and profile)")
   @Nullable Path config;
 
   private final Function<StoreConfig, ObjectStore> s3;
@@ -45,10 +45,6 @@ final class StoreOptions {
       return new BackupStore(context.resources().add(new DirectoryStore(Path.of(location))), "");
     }
     Map<String, String> keys = new HashMap<>();
-    Map<String, String> env = System.getenv();
-    keys.put(
-        "storage.s3.region",
-        env.getOrDefault("AWS_REGION", env.getOrDefault("AWS_DEFAULT_REGION", "us-east-1")));
     if (config != null) {
       KafkaClientSecurityConfig.entries(config)
           .forEach(

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.tier.s3;
 
 import static io.castellan.server.objectstore.StoreConfig.fullName;
 
+import io.castellan.server.aws.AwsEnvironment;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.lane.Clock;
@@ -16,6 +17,7 @@ import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 
 /** The {@code s3.*} and {@code aws.*} keys of Aiven's plug-in. */
 public final class S3Config {
+  static final String REGION = "[\\w-]+";
   static final String CALL_TIMEOUT = "s3.api.call.timeout";
 
   /** Objects in GLACIER and DEEP_ARCHIVE cannot be read before they are restored. */
@@ -32,6 +34,10 @@ public final class S3Config {
 
   final String bucket;
   final String region;
+
+  /** Whether the region is only a first guess, which the store may correct. */
+  final boolean guessesRegion;
+
   final String storageClass;
   final long partBytes;
   final long callTimeoutMs;
@@ -43,16 +49,23 @@ public final class S3Config {
   /** Null if the SDK chooses it. */
   final @Nullable HttpUrl endpoint;
 
-  S3Config(StoreConfig config, Clock clock) {
+  S3Config(StoreConfig config, boolean needsRegion, Clock clock) {
     bucket = config.required("s3.bucket.name", "the name of an existing bucket");
     if (!bucket.matches("\\w[\\w.-]{0,254}") || bucket.endsWith("--x-s3")) {
       throw config.invalid(
           "s3.bucket.name",
           "Use the name of a general purpose bucket, not a URL, an ARN or a directory bucket");
     }
-    region = config.required("s3.region", "the bucket's region, or us-east-1 if it has none");
-    if (!region.matches("[\\w-]+")) {
-      throw config.invalid("s3.region", "Use a region's code, such as us-east-1");
+    guessesRegion = !needsRegion && config.optional("s3.region") == null;
+    region =
+        guessesRegion
+            ? AwsEnvironment.region(null).orElse("us-east-1")
+            : config.required("s3.region", "the bucket's region, or us-east-1 if it has none");
+    if (!region.matches(REGION)) {
+      throw guessesRegion
+          ? ConfigException.invalid(
+              "AWS_REGION or the AWS profile's region", region, "Use a code such as us-east-1")
+          : config.invalid("s3.region", "Use a region's code, such as us-east-1");
     }
     endpoint = endpoint(config);
     pathStyle = config.flag("s3.path.style.access.enabled", false);
@@ -81,7 +94,12 @@ public final class S3Config {
    * @throws ConfigException if a value is missing, invalid or not supported
    */
   public static S3Config parse(StoreConfig config) {
-    return new S3Config(config, Clock.SYSTEM);
+    return new S3Config(config, true, Clock.SYSTEM);
+  }
+
+  /** Like {@link #parse}, but without {@code s3.region} it finds the region as AWS's tools do. */
+  public static S3Config forCommand(StoreConfig config) {
+    return new S3Config(config, false, Clock.SYSTEM);
   }
 
   /** The SDK would find the variables too, but the scheme decides on the proxy. */

@@ -3,9 +3,9 @@ package io.castellan.server.kafka.tier.s3;
 import static io.castellan.server.objectstore.StoreConfig.fullName;
 import static java.util.Objects.requireNonNullElse;
 
+import io.castellan.server.aws.AwsEnvironment;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.lifecycle.EmbeddedModeFlag;
 import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.util.List;
@@ -26,7 +26,6 @@ import software.amazon.awssdk.auth.credentials.ProfileCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.WebIdentityTokenFileCredentialsProvider;
-import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.profiles.ProfileFileSupplier;
 
 /** Chooses one of the SDK's credential providers by the {@code aws.*} keys. */
@@ -102,7 +101,7 @@ final class S3Credentials {
                   .collect(Collectors.joining(",", PACKAGE + "{", "}")));
     }
     return () -> {
-      configureSts(region);
+      AwsEnvironment.configureSts(region);
       return provider.get();
     };
   }
@@ -111,22 +110,5 @@ final class S3Credentials {
     return token.isEmpty()
         ? AwsBasicCredentials.create(id, secret)
         : AwsSessionCredentials.create(id, secret, token);
-  }
-
-  /**
-   * The providers build their own STS client, which only system properties reach. Without a region
-   * it would ignore {@code AWS_ENDPOINT_URL_STS}, and use Amazon's global endpoint.
-   */
-  private static void configureSts(String region) {
-    if (!EmbeddedModeFlag.isEnabled()) {
-      setDefault(SdkSystemSetting.AWS_REGION, region);
-      setDefault(SdkSystemSetting.SYNC_HTTP_SERVICE_IMPL, AwsHttpService.class.getName());
-    }
-  }
-
-  private static void setDefault(SdkSystemSetting setting, String value) {
-    if (setting.getStringValue().orElse("").isEmpty()) {
-      System.setProperty(setting.property(), value);
-    }
   }
 }

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.tier.s3;
 
+import io.castellan.server.aws.AwsHttpService;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.io.IOException;
@@ -7,11 +8,14 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -51,9 +55,16 @@ final class SdkSession implements AutoCloseable {
 
   private final AwsCredentialsProvider credentials;
   private final SdkHttpClient http;
-  private final S3Client s3;
+  private final S3Config config;
+
+  /** By region. Calls may still be using the client of a wrong guess. */
+  private final Map<String, S3Client> clients = new ConcurrentHashMap<>();
+
+  private volatile String region;
 
   SdkSession(S3Config config) {
+    this.config = config;
+    region = config.region;
     credentials = isolated(config.credentials);
     http =
         AwsHttpService.builder(config.endpoint == null || config.endpoint.secure())
@@ -68,7 +79,7 @@ final class SdkSession implements AutoCloseable {
                         !config.checkCertificates)
                     .build());
     try {
-      s3 = isolated(() -> build(config));
+      client(region);
     } catch (RuntimeException e) {
       http.close();
       closeCredentials();
@@ -76,10 +87,14 @@ final class SdkSession implements AutoCloseable {
     }
   }
 
-  private S3Client build(S3Config config) {
+  private S3Client client(String name) {
+    return clients.computeIfAbsent(name, key -> isolated(() -> build(Region.of(name))));
+  }
+
+  private S3Client build(Region signedFor) {
     S3ClientBuilder builder =
         S3Client.builder()
-            .region(Region.of(config.region))
+            .region(signedFor)
             .forcePathStyle(config.pathStyle)
             .credentialsProvider(
                 () -> ATTEMPT.get().await(CompletableFuture.supplyAsync(this::search, SEARCHES)))
@@ -112,8 +127,22 @@ final class SdkSession implements AutoCloseable {
 
   <T> T run(S3Attempt attempt, Call<T> call) throws IOException {
     ATTEMPT.set(attempt);
+    String tried = region;
     try {
-      return call.run(s3);
+      return call.run(client(tried));
+    } catch (AwsServiceException e) {
+      String named =
+          config.guessesRegion && e.awsErrorDetails() != null
+              ? e.awsErrorDetails()
+                  .sdkHttpResponse()
+                  .firstMatchingHeader("x-amz-bucket-region")
+                  .orElse(tried)
+              : tried;
+      if (named.equals(tried) || !named.matches(S3Config.REGION)) {
+        throw e;
+      }
+      region = named;
+      throw new IOException("the bucket is in region " + named); // The caller retries.
     } finally {
       ATTEMPT.remove();
     }
@@ -146,7 +175,7 @@ final class SdkSession implements AutoCloseable {
 
   @Override
   public void close() {
-    s3.close();
+    clients.values().forEach(S3Client::close);
     http.close();
     SEARCHES.execute(this::closeCredentials);
   }

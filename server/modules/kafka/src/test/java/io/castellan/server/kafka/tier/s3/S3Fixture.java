@@ -39,6 +39,7 @@ final class S3Fixture implements AutoCloseable {
               "aws.access.key.id", "AKID",
               "aws.secret.access.key", "hunter2"));
 
+  boolean needsRegion = true;
   S3Caller.Timing timing = new S3Caller.Timing(new RetryBackoff(1, 1), 60_000, 60_000);
   private final List<S3Store> stores = new ArrayList<>();
 
@@ -63,7 +64,7 @@ final class S3Fixture implements AutoCloseable {
   S3Config config() {
     Map<String, String> prefixed = new HashMap<>();
     keys.forEach((key, value) -> prefixed.put("storage." + key, value));
-    return new S3Config(new StoreConfig(prefixed), clock);
+    return new S3Config(new StoreConfig(prefixed), needsRegion, clock);
   }
 
   S3Store open() {

@@ -108,6 +108,25 @@ class S3StoreTest {
   }
 
   @Test
+  void commandStartsWithTheProfilesRegionAndFollowsTheStoresHint() throws IOException {
+    Path profiles =
+        Files.writeString(directory.resolve("config"), "[default]\nregion = eu-north-1\n");
+    System.setProperty("aws.configFile", profiles.toString());
+    System.setProperty("aws.region", "");
+    fixture.needsRegion = false;
+    fixture.keys.remove("s3.region");
+    s3.respond(response(301, "", "x-amz-bucket-region: us-west-2"), OK, OK);
+
+    S3Store store = fixture.open();
+    store.get("k", 0);
+    store.get("k", 0);
+
+    assertEquals(
+        List.of("eu-north-1", "us-west-2", "us-west-2"),
+        s3.seen.stream().map(seen -> seen.header("authorization").split("/", -1)[2]).toList());
+  }
+
+  @Test
   void signsWithTheServersTimeIfTheClocksDiffer() throws IOException {
     s3.respond(
         response(

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.aws;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ public final class AwsHttpService implements SdkHttpService {
     return builder(/* secure= */ true);
   }
 
-  static Apache5HttpClient.Builder builder(boolean secure) {
+  public static Apache5HttpClient.Builder builder(boolean secure) {
     ProxyConfiguration found = ProxyConfiguration.builder().scheme("https").build();
     boolean forHttps = secure && !StringUtils.isEmpty(found.host());
     if (!forHttps) {
