@@ -51,7 +51,7 @@ public final class BrokerWorker {
     return publishes;
   }
 
-  Relay relay() {
+  public Relay relay() {
     return relay;
   }
 

@@ -20,8 +20,16 @@ public interface TopicBridge extends AutoCloseable {
   /** Checks that a user may declare a new queue over its topic. Throws 403, 404 or 406. */
   void checkDeclaration(VhostAccess access, Queue wanted);
 
-  /** Ties a declared queue to its topic, which it may create. Completes on the worker's loop. */
-  CompletableFuture<Void> link(BrokerWorker worker, VhostAccess access, Queue queue);
+  /**
+   * Ties a declared queue to its topic, which it may create. Completes on the worker's loop.
+   *
+   * @param offsets where a new feed starts, by partition; in the others at the earliest record
+   */
+  CompletableFuture<Void> link(
+      BrokerWorker worker, VhostAccess access, Queue queue, List<Long> offsets);
+
+  /** Returns the offsets from which a new feed would bring all that a queue has not finished. */
+  CompletableFuture<List<Long>> position(BrokerWorker worker, Queue queue);
 
   /** Checks that a user may read, write or delete ({@code CONFIGURE}) a stream's topic. */
   void check(VhostAccess access, VhostAccess.Right right, Queue queue);

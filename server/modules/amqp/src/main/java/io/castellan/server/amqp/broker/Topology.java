@@ -25,6 +25,7 @@ import io.castellan.server.amqp.queue.QueueStats;
 import io.castellan.server.lane.Failures;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -167,6 +168,15 @@ public final class Topology {
 
   public CompletableFuture<Declared> declareQueue(
       VhostAccess access, Declaration declaration, @Nullable ExclusiveQueues connection) {
+    return declareQueue(access, declaration, connection, List.of());
+  }
+
+  /** Declares a queue whose feed, if it is new, starts at these offsets of its topic. */
+  public CompletableFuture<Declared> declareQueue(
+      VhostAccess access,
+      Declaration declaration,
+      @Nullable ExclusiveQueues connection,
+      List<Long> offsets) {
     checkNotReserved("queue", declaration.name);
     String name = declaration.name.isEmpty() ? uniqueName("amq.gen-") : declaration.name;
     access.checkQueue(Right.CONFIGURE, name);
@@ -206,13 +216,14 @@ public final class Topology {
       return broker
           .membership()
           .awaitNodeOrDeletion(current)
-          .thenComposeAsync(unused -> declareQueue(access, wanted, connection), worker.loop());
+          .thenComposeAsync(
+              unused -> declareQueue(access, wanted, connection, offsets), worker.loop());
     }
-    return declareQueue(access, wanted, connection);
+    return declareQueue(access, wanted, connection, offsets);
   }
 
   private CompletableFuture<Declared> declareQueue(
-      VhostAccess access, Queue wanted, @Nullable ExclusiveQueues connection) {
+      VhostAccess access, Queue wanted, @Nullable ExclusiveQueues connection, List<Long> offsets) {
     Queue current = definitions.queue(wanted.vhost(), wanted.name());
     if (current == null) {
       Arguments.check(wanted);
@@ -228,7 +239,7 @@ public final class Topology {
       // Create keeps a queue that another client has declared meanwhile. The second pass checks the
       // owner and the arguments against whichever won.
       return submit(new Change.Create(wanted))
-          .thenCompose(created -> declareQueue(access, wanted, connection));
+          .thenCompose(created -> declareQueue(access, wanted, connection, offsets));
     } else if (broker.config().relaxedRedeclaration()
         && current.type() == QueueType.QUORUM
         && wanted.type() == QueueType.CLASSIC) {
@@ -240,7 +251,7 @@ public final class Topology {
     }
     return broker
         .bridge()
-        .link(worker, access, current)
+        .link(worker, access, current, offsets)
         .thenCompose(linked -> worker.queues(current).stats(current, true))
         .thenApply(stats -> new Declared(current, stats))
         .exceptionallyCompose(
@@ -248,7 +259,7 @@ public final class Topology {
                 // The queue has just expired or lost its last consumer.
                 isNotFound(failure)
                     ? submit(new Change.DeleteQueue(current.id()))
-                        .thenCompose(deleted -> declareQueue(access, wanted, connection))
+                        .thenCompose(deleted -> declareQueue(access, wanted, connection, offsets))
                     : failedFuture(failure));
   }
 

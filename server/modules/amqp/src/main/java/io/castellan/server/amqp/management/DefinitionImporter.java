@@ -325,11 +325,13 @@ final class DefinitionImporter {
       if (namesTopic) {
         phases.add(new ArrayList<>());
       }
+      List<Long> offsets = entry.offsets("feed_offsets");
       added.put(queue.key(), queue);
       step(
           () ->
               broker.call(
-                  worker -> worker.topology().declareQueue(access(vhost), declaration, null)));
+                  worker ->
+                      worker.topology().declareQueue(access(vhost), declaration, null, offsets)));
       if (namesTopic) {
         phases.add(new ArrayList<>());
       }

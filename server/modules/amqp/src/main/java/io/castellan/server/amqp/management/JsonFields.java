@@ -96,6 +96,17 @@ record JsonFields(JsonNode json) {
     return get(name).valueStream().map(JsonFields::new).toList();
   }
 
+  List<Long> offsets(String name) {
+    if (has(name)
+        && !(get(name).isArray()
+            && get(name)
+                .valueStream()
+                .allMatch(each -> each.canConvertToLong() && each.asLong() >= 0))) {
+      throw wrong(name, "a list of offsets");
+    }
+    return get(name).valueStream().map(JsonNode::asLong).toList();
+  }
+
   /** Returns a list of strings, which may also be one string with commas. */
   List<String> tags(String name) {
     Stream<String> tags =

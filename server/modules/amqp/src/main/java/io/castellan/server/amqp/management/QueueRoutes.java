@@ -1,10 +1,12 @@
 package io.castellan.server.amqp.management;
 
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ADMIN;
 import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MEMBER;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.ExclusiveQueues;
+import io.castellan.server.amqp.broker.TopicBridge;
 import io.castellan.server.amqp.broker.Topology;
 import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.connection.ConnectionInfo;
@@ -15,6 +17,7 @@ import io.castellan.server.amqp.definition.Policies;
 import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.queue.QueueStats;
+import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.logs.LogCluster;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -40,6 +43,7 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
   void addTo(ManagementRoutes routes) {
     routes.add("GET queues queues/detailed queues/{vhost}", MEMBER, this::list);
     routes.add("GET queues/{vhost}/{name}", MEMBER, this::get);
+    routes.add("GET queues/{vhost}/{name}/feed", ADMIN, this::feed);
     routes.add("PUT queues/{vhost}/{name}", MEMBER, this::put);
     routes.add("DELETE queues/{vhost}/{name}", MEMBER, this::delete);
     routes.add("DELETE queues/{vhost}/{name}/contents", MEMBER, this::purge);
@@ -106,6 +110,20 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
         .filter(connection -> connection.id().equals(queue.owner()))
         .forEach(owner -> json.set("owner_pid_details", ConnectionRoutes.summary(owner)));
     return Listing.one(request, json);
+  }
+
+  /** Tells a backup from where to feed the queue again. */
+  private ManagementResponse feed(ManagementRequest request) {
+    Queue queue = ApiException.found(find(broker, request));
+    if (queue.type() == QueueType.STREAM
+        || queue.arguments().get(TopicBridge.TOPIC_ARGUMENT) == null) {
+      throw ApiException.notFound();
+    } else if (broker.definitions().level() < FormatLevel.SCANS) {
+      throw ApiException.unavailable("A node's release is too old to find a feed's position");
+    }
+    List<Long> offsets =
+        BlockingWait.result(broker.call(worker -> broker.bridge().position(worker, queue)));
+    return ManagementResponse.ok(ManagementJson.object("feed_offsets", offsets));
   }
 
   /** Renders a queue. One that is unavailable has no counts, as in RabbitMQ. */

@@ -223,6 +223,20 @@ public final class Backlog {
     return first;
   }
 
+  /** Returns the messages of an {@link Op.Scan}. */
+  List<Entry> page(long fromId) {
+    List<Entry> page = new ArrayList<>();
+    long bytes = 0;
+    for (long id = index.next(fromId);
+        id != NONE && bytes < Op.Scan.PAGE_BYTES;
+        id = index.next(id + 1)) {
+      Entry entry = requireNonNull(index.get(id));
+      page.add(entry);
+      bytes += entry.size();
+    }
+    return page;
+  }
+
   /** Makes a message no longer ready, and returns whether it was. */
   boolean take(Entry entry) {
     long id = entry.id();

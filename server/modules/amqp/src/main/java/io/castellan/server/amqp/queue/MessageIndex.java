@@ -331,6 +331,17 @@ public final class MessageIndex {
     }
   }
 
+  /** Returns the lowest id that is at least {@code from}, or {@link #NONE}. */
+  long next(long from) {
+    for (Chunk chunk : chunks.tailMap(from & -Long.SIZE).values()) {
+      long candidates = chunk.firstId < from ? chunk.present & (-1L << from) : chunk.present;
+      if (candidates != 0) {
+        return chunk.firstId + Long.numberOfTrailingZeros(candidates);
+      }
+    }
+    return NONE;
+  }
+
   /** Returns the lowest ready id that is at least {@code from}, or {@link #NONE}. */
   long nextReady(long from) {
     var found = readyChunks.ceilingEntry(from & -Long.SIZE);

@@ -68,6 +68,12 @@ public sealed interface Op {
   @WireId("Peek")
   record Peek(long queue, int count) implements OnQueue {}
 
+  /** Peeks at the messages from an id on, ready or not, until they fill a page. */
+  @WireId("Scan")
+  record Scan(long queue, long fromId) implements OnQueue {
+    public static final int PAGE_BYTES = 1 << 20;
+  }
+
   @WireId("Purge")
   record Purge(long queue) implements OnQueue {}
 

@@ -412,6 +412,10 @@ public final class QueueState {
         }
         bytes += message.size();
       }
+    } else if (op instanceof Op.Scan scan) {
+      backlog
+          .page(scan.fromId())
+          .forEach(each -> client.deliver(-number, each, backlog.readyCount()));
     } else if (op instanceof Op.Purge) {
       for (Entry head = head(); head != null; head = head()) {
         remove(head);

@@ -33,6 +33,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** The client of classic and quorum queues. It keeps a session with each shard that it has used. */
 public final class Relay implements QueueClient {
@@ -212,6 +214,42 @@ public final class Relay implements QueueClient {
                 CompletableFuture.allOf(bodies.toArray(CompletableFuture<?>[]::new))
                     .thenApply(
                         unused -> bodies.stream().flatMap(body -> body.join().stream()).toList()));
+  }
+
+  /**
+   * Visits every message that stays in a queue meanwhile, ready or not, and changes nothing. All
+   * nodes need {@code FormatLevel.SCANS}. Completing the future ends the scan.
+   */
+  public CompletableFuture<Void> scan(Queue queue, Consumer<Message> visitor) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    scanFrom(0, queue, visitor, done);
+    return done;
+  }
+
+  private void scanFrom(
+      long id, Queue queue, Consumer<Message> visitor, CompletableFuture<Void> done) {
+    MemoryPool turn = new MemoryPool(0);
+    Function<Event.Deliver, CompletableFuture<?>> visit =
+        event ->
+            BodyFetch.start(session(queue), queue.id(), event, turn)
+                .thenAccept(message -> message.ifPresent(visitor));
+    request(queue, new Op.Scan(queue.id(), id), (stats, page) -> List.copyOf(page))
+        .thenCompose(
+            page ->
+                CompletableFuture.allOf(
+                        page.stream().map(visit).toArray(CompletableFuture<?>[]::new))
+                    .thenApply(visited -> page))
+        .whenCompleteAsync(
+            (page, failure) -> {
+              if (failure != null) {
+                done.completeExceptionally(failure);
+              } else if (page.stream().mapToLong(Event.Deliver::size).sum() < Op.Scan.PAGE_BYTES) {
+                done.complete(null);
+              } else if (!done.isDone()) {
+                scanFrom(page.get(page.size() - 1).id() + 1, queue, visitor, done);
+              }
+            },
+            loop);
   }
 
   @Override

@@ -344,7 +344,7 @@ final class ShardLeader implements QueueState.Owner {
 
   private boolean mustWait(AttachedSession session, Op op, long nowMs) {
     QueueState queue =
-        op instanceof Op.Get || op instanceof Op.Peek
+        op instanceof Op.Get || op instanceof Op.Peek || op instanceof Op.Scan
             ? queues.get(((Op.OnQueue) op).queue())
             : null;
     return queue != null && (queue.isPaused(nowMs) || session.window <= 0);

@@ -97,8 +97,14 @@ public final class KafkaBridge implements TopicBridge {
   }
 
   @Override
-  public CompletableFuture<Void> link(BrokerWorker worker, VhostAccess access, Queue queue) {
-    return links.link(worker, access, queue);
+  public CompletableFuture<Void> link(
+      BrokerWorker worker, VhostAccess access, Queue queue, List<Long> offsets) {
+    return links.link(worker, access, queue, offsets);
+  }
+
+  @Override
+  public CompletableFuture<List<Long>> position(BrokerWorker worker, Queue queue) {
+    return FeedPosition.find(worker, queue);
   }
 
   @Override

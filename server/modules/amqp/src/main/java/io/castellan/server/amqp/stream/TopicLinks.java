@@ -99,14 +99,15 @@ final class TopicLinks {
   /**
    * See {@link TopicBridge#link}. A stream whose topic a Kafka client has deleted gets a new one.
    */
-  CompletableFuture<Void> link(BrokerWorker worker, VhostAccess access, Queue queue) {
+  CompletableFuture<Void> link(
+      BrokerWorker worker, VhostAccess access, Queue queue, List<Long> offsets) {
     String topic = topicOf(queue);
     if (topic == null
         || (definitions.topicLink(queue.id()) != null
             && (queue.type() != QueueType.STREAM || exists(topic)))) {
       return completedFuture(null);
     }
-    return new Attempt(worker, access, queue, topic)
+    return new Attempt(worker, access, queue, topic, offsets)
         .run()
         .exceptionallyCompose(
             failure -> {
@@ -137,10 +138,13 @@ final class TopicLinks {
     private final BrokerWorker worker;
     private final VhostAccess access;
     private final Queue queue;
+    private final List<Long> offsets;
     private final long startMs = broker.clock().monotonicMs();
     private String topic;
 
-    Attempt(BrokerWorker worker, VhostAccess access, Queue queue, String topic) {
+    Attempt(
+        BrokerWorker worker, VhostAccess access, Queue queue, String topic, List<Long> offsets) {
+      this.offsets = offsets;
       this.worker = worker;
       this.access = access;
       this.queue = queue;
@@ -230,7 +234,7 @@ final class TopicLinks {
           created,
           requireNonNullElse(access.user(), ""),
           HexFormat.of().formatHex(access.address().getAddress()),
-          List.of(),
+          offsets,
           !StreamTopicNames.isOfVhost(topic, queue.vhost())
               && !rights.mayWriteToKafka(access, topic));
     }

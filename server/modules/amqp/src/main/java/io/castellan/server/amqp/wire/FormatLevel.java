@@ -14,7 +14,10 @@ public final class FormatLevel {
   /** The first level whose definitions have snapshots and unlogged periods. */
   public static final int SNAPSHOTS = 2;
 
-  public static final int CURRENT = SNAPSHOTS;
+  /** The first level whose queues can be scanned. */
+  public static final int SCANS = 3;
+
+  public static final int CURRENT = SCANS;
 
   private FormatLevel() {}
 }
