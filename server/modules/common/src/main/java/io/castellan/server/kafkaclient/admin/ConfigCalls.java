@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterConfigsResource;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
+import io.castellan.kafka.protocol.message.ListConfigResources;
 import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
@@ -35,6 +36,23 @@ public final class ConfigCalls {
   public static KafkaCall<?, List<DescribedConfig>> describeTopics(
       Collection<String> topics, @Nullable List<String> keys) {
     return describeAll(ConfigTarget.Type.TOPIC, topics, keys, false);
+  }
+
+  public static KafkaCall<?, List<DescribedConfig>> describeGroups(Collection<String> ids) {
+    return describeAll(ConfigTarget.Type.GROUP, ids, null, false);
+  }
+
+  /** Lists the groups that have a config, which needs Kafka 4.1 (KIP-1142). */
+  public static KafkaCall<?, AdminResult<List<String>>> configuredGroups() {
+    var request = new ListConfigResources.Request(List.of(ConfigTarget.Type.GROUP.code()));
+    return KafkaCall.of(request, ListConfigResources.Response.class)
+        .since(1)
+        .map(
+            response ->
+                AdminResult.of(
+                    response.configResources().stream().map(each -> each.resourceName()).toList(),
+                    response.errorCode(),
+                    null));
   }
 
   public static KafkaCall<?, AdminError> alter(ConfigTarget target, List<ConfigEdit> edits) {

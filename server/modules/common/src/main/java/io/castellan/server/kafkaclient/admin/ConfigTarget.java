@@ -3,14 +3,15 @@ package io.castellan.server.kafkaclient.admin;
 import io.castellan.server.config.dynamic.ConfigSource;
 import java.util.Locale;
 
-/** A resource that has a config: a topic, a broker, or the defaults of all brokers. */
+/** A resource that has a config: a topic, a group, a broker, or the defaults of all brokers. */
 public record ConfigTarget(Type type, String name) {
   public static final ConfigTarget ALL_BROKERS = new ConfigTarget(Type.BROKER, "");
 
   /** The kind of a resource. */
   public enum Type {
     TOPIC(2),
-    BROKER(4);
+    BROKER(4),
+    GROUP(32);
 
     private final byte code;
 
@@ -27,15 +28,21 @@ public record ConfigTarget(Type type, String name) {
     return new ConfigTarget(Type.TOPIC, name);
   }
 
+  public static ConfigTarget group(String id) {
+    return new ConfigTarget(Type.GROUP, id);
+  }
+
   public static ConfigTarget broker(int id) {
     return new ConfigTarget(Type.BROKER, Integer.toString(id));
   }
 
   /** Returns the source of the values that are set on this resource, and not inherited. */
   public ConfigSource ownSource() {
-    return type == Type.TOPIC
-        ? ConfigSource.TOPIC
-        : name.isEmpty() ? ConfigSource.DYNAMIC_DEFAULT : ConfigSource.DYNAMIC_BROKER;
+    return switch (type) {
+      case TOPIC -> ConfigSource.TOPIC;
+      case GROUP -> ConfigSource.GROUP;
+      case BROKER -> name.isEmpty() ? ConfigSource.DYNAMIC_DEFAULT : ConfigSource.DYNAMIC_BROKER;
+    };
   }
 
   @Override

@@ -51,6 +51,11 @@ public interface Authorizer {
         ResourceType.CLUSTER_NAME);
   }
 
+  /** Returns whether {@code super.users} names the client. */
+  default boolean isSuperUser(KafkaConnectionIdentity identity) {
+    return false;
+  }
+
   /** Returns whether ACLs are enforced. */
   boolean isConfigured();
 

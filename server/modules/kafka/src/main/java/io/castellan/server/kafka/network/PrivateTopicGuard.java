@@ -19,6 +19,11 @@ public record PrivateTopicGuard(Authorizer acls, String interBrokerListener) imp
   }
 
   @Override
+  public boolean isSuperUser(KafkaConnectionIdentity identity) {
+    return acls.isSuperUser(identity);
+  }
+
+  @Override
   public boolean authorize(
       KafkaConnectionIdentity identity,
       ApiKey api,

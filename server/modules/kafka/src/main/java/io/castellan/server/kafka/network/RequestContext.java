@@ -260,6 +260,10 @@ public final class RequestContext {
         && clientId().equals(LOG_CLUSTER_CLIENT_ID);
   }
 
+  public boolean isSuperUser() {
+    return authorizer.isSuperUser(connection);
+  }
+
   public Authorizer authorizer() {
     return authorizer;
   }

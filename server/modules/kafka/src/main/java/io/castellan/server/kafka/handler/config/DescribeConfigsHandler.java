@@ -22,6 +22,7 @@ import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.network.ResponseErrorCodeAccessor;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafkaclient.CopyAppend;
+import io.castellan.server.kafkaclient.admin.ScramTransfer;
 import io.castellan.server.logging.LoggerLevelManager;
 import io.netty.buffer.ByteBufUtil;
 import java.util.AbstractList;
@@ -137,6 +138,17 @@ public final class DescribeConfigsHandler
                   List.of(),
                   "The version of the append that keeps offsets.");
           return toResult(resource, List.of(version), request, context.version());
+        } else if (asksOnlyFor(resource, ScramTransfer.VERSION_KEY)) {
+          return toResult(resource, List.of(ScramExport.VERSION), request, context.version());
+        } else if (asksOnlyFor(resource, ScramTransfer.EXPORT_KEY)) {
+          var unfiltered =
+              new DescribeConfigs.Request.Resource(
+                  resource.resourceType(), resource.resourceName(), null);
+          return toResult(
+              unfiltered,
+              ScramExport.describe(context, metadataCache.image()),
+              request,
+              context.version());
         } else if (asksOnlyFor(resource, StateRoomReport.KEY)) {
           return toResult(
               resource, List.of(StateRoomReport.describe()), request, context.version());

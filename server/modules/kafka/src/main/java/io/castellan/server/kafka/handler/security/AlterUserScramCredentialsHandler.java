@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.ScramCredentialDeletion;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.ScramCredentialUpsertion;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Response.Result;
+import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
@@ -20,6 +21,7 @@ import io.castellan.server.kafka.quota.QuotaEntity;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.runtime.LegacyScramCredentials;
 import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.kafkaclient.admin.ScramTransfer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -109,20 +111,26 @@ public final class AlterUserScramCredentialsHandler
       changes.put(hash(deletion.mechanism(), seen).mechanism(), null);
     }
     for (ScramCredentialUpsertion upsertion : request.upsertions()) {
-
-      ScramHash hash = hash(upsertion.mechanism(), seen);
+      boolean isStored = upsertion.mechanism() > ScramTransfer.STORED;
+      ScramHash hash =
+          hash((byte) (upsertion.mechanism() - (isStored ? ScramTransfer.STORED : 0)), seen);
       if (upsertion.iterations() < MIN_ITERATIONS || upsertion.iterations() > MAX_ITERATIONS) {
         throw new InvalidAdminRequestException(
             ErrorCode.UNACCEPTABLE_CREDENTIAL,
             upsertion.iterations() < MIN_ITERATIONS ? "Too few iterations" : "Too many iterations");
       }
-      changes.put(
-          hash.mechanism(),
-          hash.credential(
+      ScramCredential credential =
+          isStored
+              ? ScramTransfer.parse(hash, upsertion)
+              : hash.credential(
                   upsertion.salt().toByteArray(),
                   upsertion.saltedPassword().toByteArray(),
-                  upsertion.iterations())
-              .text());
+                  upsertion.iterations());
+      if (credential == null) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.UNACCEPTABLE_CREDENTIAL, "The stored keys have the wrong length");
+      }
+      changes.put(hash.mechanism(), credential.text());
     }
     return changes;
   }

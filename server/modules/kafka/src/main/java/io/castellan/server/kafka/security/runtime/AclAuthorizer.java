@@ -51,6 +51,11 @@ public final class AclAuthorizer implements Authorizer {
   }
 
   @Override
+  public boolean isSuperUser(KafkaConnectionIdentity identity) {
+    return settings.superUsers().contains(identity.principal().toString());
+  }
+
+  @Override
   public boolean authorize(
       KafkaConnectionIdentity identity,
       ApiKey api,
