@@ -91,7 +91,7 @@ class MirrorTest {
         // Nothing but reading, so that a write to the source would fail.
         allow(source, ResourceType.TOPIC, AclOperation.READ, AclOperation.DESCRIBE_CONFIGS);
         allow(source, ResourceType.GROUP, AclOperation.DESCRIBE);
-        allow(source, ResourceType.CLUSTER, AclOperation.DESCRIBE);
+        allow(source, ResourceType.CLUSTER, AclOperation.DESCRIBE, AclOperation.DESCRIBE_CONFIGS);
         allow(target, ResourceType.CLUSTER, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER);
         allow(target, ResourceType.GROUP, AclOperation.READ);
         allow(

@@ -87,6 +87,11 @@ public final class ClusterException extends RuntimeException {
     return "Cannot " + attempt + ": " + reason + " (" + error.name() + ").";
   }
 
+  /** Returns whether a sentence from {@link #describe} is that of an authorization failure. */
+  public static boolean describesDenial(String sentence) {
+    return sentence.endsWith("_AUTHORIZATION_FAILED).");
+  }
+
   public static boolean isAuthorizationFailure(ErrorCode error) {
     return error.name().endsWith("_AUTHORIZATION_FAILED");
   }

@@ -3,9 +3,9 @@ package io.castellan.server.copy;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
+import io.castellan.server.copy.core.TopicAcls;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.RequestBatches;
-import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclCalls;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,17 +22,11 @@ public final class AclCopier {
   /** Returns all ACLs but those that name a topic that is not chosen. */
   public static List<AclCreation> read(
       ClusterClient client, Predicate<String> topics, String side) {
-    return client
-        .sendToAnyBroker(AclCalls.describe(null, null))
-        .orThrow("read the ACLs of the " + side)
-        .stream()
-        .filter(
-            acl ->
-                acl.resourceType() != AclBinding.ResourceType.TOPIC.code()
-                    || acl.resourcePatternType() != AclBinding.PatternType.LITERAL.code()
-                    || acl.resourceName().equals("*")
-                    || topics.test(acl.resourceName()))
-        .toList();
+    return TopicAcls.withoutOtherTopics(
+        client
+            .sendToAnyBroker(AclCalls.describe(null, null))
+            .orThrow("read the ACLs of the " + side),
+        topics);
   }
 
   /**

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -104,7 +105,18 @@ public final class ClusterLogs {
     return offsets(ids, TopicCalls.LATEST, false, failures);
   }
 
-  Map<PartitionId, Long> offsets(
+  /** Locates partitions, and returns their log start offsets and high watermarks. */
+  public Map<PartitionId, OffsetRange> ranges(
+      Collection<PartitionId> ids, PartitionFailures failures) {
+    Map<PartitionId, Long> starts =
+        offsets(locate(ids, failures), TopicCalls.EARLIEST, false, failures);
+    Map<PartitionId, OffsetRange> ranges = new TreeMap<>();
+    ends(starts.keySet(), failures)
+        .forEach((id, end) -> ranges.put(id, new OffsetRange(requireNonNull(starts.get(id)), end)));
+    return ranges;
+  }
+
+  public Map<PartitionId, Long> offsets(
       Collection<PartitionId> ids,
       long timestamp,
       boolean readCommitted,
@@ -145,7 +157,8 @@ public final class ClusterLogs {
    * Returns the fingerprints of the offsets before these ends. Each takes a request, since only the
    * first partition of a response is sure to get a whole batch.
    */
-  Map<PartitionId, Long> fingerprints(Map<PartitionId, Long> ends, PartitionFailures failures) {
+  public Map<PartitionId, Long> fingerprints(
+      Map<PartitionId, Long> ends, PartitionFailures failures) {
     Map<PartitionId, Long> fingerprints = new HashMap<>();
     for (List<PartitionId> led : byLeader(ends.keySet()).values()) {
       ClusterException unreachable = null;

@@ -13,6 +13,7 @@ import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** What one run of a command works with: its output, and the connections that it must close. */
@@ -57,16 +58,27 @@ public record CopyContext(CopyReport report, NettyTransport transport, Invocatio
    */
   public static List<String> retry(long patienceMs, Supplier<List<String>> attempt)
       throws InterruptedException {
+    try {
+      return retryUntil(patienceMs, attempt, List::isEmpty);
+    } catch (ClusterException e) {
+      return List.of(e.getMessage());
+    }
+  }
+
+  /** Repeats an attempt until its result is good or the time is up, and ends as the last did. */
+  public static <T> T retryUntil(long patienceMs, Supplier<T> attempt, Predicate<T> isGood)
+      throws InterruptedException {
     long deadlineMs = Clock.SYSTEM.monotonicMs() + patienceMs;
     for (int failures = 1; ; failures++) {
-      List<String> problems;
       try {
-        problems = attempt.get();
+        T result = attempt.get();
+        if (isGood.test(result) || Clock.SYSTEM.monotonicMs() >= deadlineMs) {
+          return result;
+        }
       } catch (ClusterException e) {
-        problems = List.of(e.getMessage());
-      }
-      if (problems.isEmpty() || Clock.SYSTEM.monotonicMs() >= deadlineMs) {
-        return problems;
+        if (Clock.SYSTEM.monotonicMs() >= deadlineMs) {
+          throw e;
+        }
       }
       TimeUnit.MILLISECONDS.sleep(BACKOFF.delayMs(failures));
     }

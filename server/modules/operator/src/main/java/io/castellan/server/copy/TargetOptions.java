@@ -28,6 +28,11 @@ public final class TargetOptions {
     if (replicas != null && replicas < 1) {
       throw new ConfigException("--replication-factor must be at least 1");
     }
+    validate(overrides);
+  }
+
+  /** Checks the values of {@code --topic-config}. */
+  public static void validate(Map<String, String> overrides) {
     overrides.forEach(
         (name, value) -> {
           ConfigKey key = ConfigTable.topic().find(name);

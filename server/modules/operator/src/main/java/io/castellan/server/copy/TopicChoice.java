@@ -35,6 +35,11 @@ public final class TopicChoice {
     return included.isEmpty();
   }
 
+  /** Returns whether it has names and no patterns. */
+  public boolean isByName() {
+    return !isEverything() && included.stream().allMatch(NAMES.asMatchPredicate());
+  }
+
   /** Returns the topics that are given by name. */
   public Set<String> named() {
     return names(included);

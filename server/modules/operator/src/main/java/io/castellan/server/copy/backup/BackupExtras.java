@@ -1,9 +1,15 @@
 package io.castellan.server.copy.backup;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
+import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.state.ClusterState;
+import io.castellan.server.copy.state.ClusterState.StoredLogin;
+import io.castellan.server.copy.state.GroupSnapshot;
+import io.castellan.server.kafkaclient.admin.QuotaCalls.EntityQuota;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.List;
@@ -13,16 +19,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Everything in a backup but its topics. Each backup has all of it. It is stored as JSON, so the
- * components' names must not change.
+ * components' names must not change. Release 0.4 wrote only the first four.
+ *
+ * @param deletedTopics those that the backup keeps, and the cluster no longer had
+ * @param unread what the backup could not read of all this
  */
 record BackupExtras(
     Map<String, List<Commit>> groups,
     List<AclCreation> acls,
     @Nullable AmqpPart amqp,
-    List<Blob> znodes) {
-  static final BackupExtras NONE = new BackupExtras(Map.of(), List.of(), null, List.of());
+    List<Blob> znodes,
+    Map<String, List<Commit>> shareGroups,
+    Map<String, Map<String, String>> groupConfigs,
+    List<EntityQuota> quotas,
+    List<StoredLogin> users,
+    List<String> deletedTopics,
+    List<Difference> unread) {
+  static final BackupExtras NONE = of(ClusterState.NONE, null, List.of(), List.of(), List.of());
 
-  /** AMQP's definitions, and the topics that their streams have created. */
+  /** AMQP's definitions with their feeds' offsets, and the topics that streams have created. */
   record AmqpPart(Blob definitions, List<String> streamTopics) {}
 
   /** Stores content in the backup that is being taken. */
@@ -30,8 +45,38 @@ record BackupExtras(
     Blob add(ByteBuf content) throws IOException;
   }
 
+  BackupExtras {
+    shareGroups = requireNonNullElse(shareGroups, Map.of());
+    groupConfigs = requireNonNullElse(groupConfigs, Map.of());
+    quotas = requireNonNullElse(quotas, List.of());
+    users = requireNonNullElse(users, List.of());
+    deletedTopics = requireNonNullElse(deletedTopics, List.of());
+    unread = requireNonNullElse(unread, List.of());
+  }
+
+  static BackupExtras of(
+      ClusterState state,
+      @Nullable AmqpPart amqp,
+      List<Blob> znodes,
+      List<String> deletedTopics,
+      List<Difference> unread) {
+    GroupSnapshot groups = state.groups();
+    return new BackupExtras(
+        groups.commits(),
+        state.acls(),
+        amqp,
+        znodes,
+        groups.shareStarts(),
+        groups.configs(),
+        state.quotas(),
+        state.users(),
+        deletedTopics,
+        unread);
+  }
+
   ClusterState state() {
-    return new ClusterState(groups, acls);
+    return new ClusterState(
+        new GroupSnapshot(groups, shareGroups, groupConfigs), acls, quotas, users);
   }
 
   /** Returns the blobs that it refers to, all of which its own backup has written. */

@@ -2,17 +2,20 @@ package io.castellan.server.copy.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.copy.backup.AmqpExport.FedQueue;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.tls.TlsContext;
-import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLEncoder;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -50,12 +53,24 @@ final class DefinitionsApi {
         "--amqp must be http[s]://HOST:PORT. Put amqp.user and amqp.password into the file of --command-config");
   }
 
-  byte[] export() throws IOException {
-    String json = send("GET", DEFINITIONS, null);
-    if (!JsonMappers.readOrMissing(JsonMappers.STRICT, json).has("vhosts")) {
+  AmqpExport export() throws IOException {
+    JsonNode json = JsonMappers.readOrMissing(JsonMappers.STRICT, send("GET", DEFINITIONS, null));
+    if (!json.has("vhosts")) {
       throw new IOException(url + " did not answer with definitions. Is that the management port?");
     }
-    return json.getBytes(UTF_8);
+    return new AmqpExport((ObjectNode) json);
+  }
+
+  /** Returns the offsets below which a queue has finished, or null if the server does not say. */
+  @Nullable List<Long> position(FedQueue queue) throws IOException {
+    String path = "queues/" + segment(queue.vhost()) + "/" + segment(queue.name()) + "/feed";
+    return JsonMappers.DEFAULT.readTree(send("GET", path, null)) instanceof ObjectNode json
+        ? new FedQueue(json).offsets()
+        : null;
+  }
+
+  private static String segment(String name) {
+    return URLEncoder.encode(name, UTF_8).replace("+", "%20");
   }
 
   List<String> streamTopics() throws IOException {
@@ -64,8 +79,8 @@ final class DefinitionsApi {
         .findValuesAsText("name");
   }
 
-  void load(ByteBuf json) throws IOException {
-    send("POST", DEFINITIONS, json.toString(UTF_8));
+  void load(AmqpExport definitions) throws IOException {
+    send("POST", DEFINITIONS, definitions.json().toString());
   }
 
   private String send(String method, String path, @Nullable String json) throws IOException {
@@ -81,7 +96,7 @@ final class DefinitionsApi {
         throw new IOException(
             "the login was refused. Set an administrator's amqp.user and amqp.password in the file of --command-config");
       } else if (response.status() == 404 && !path.equals(DEFINITIONS)) {
-        return "[]"; // From RabbitMQ, or from Castellan 0.3.
+        return "[]"; // From RabbitMQ, or from an older Castellan.
       } else if (response.body() == null) {
         throw new IOException("they are larger than 64 MiB");
       } else if (!response.isSuccess()) {

@@ -1,25 +1,28 @@
 package io.castellan.server.copy.backup;
 
-import io.castellan.kafka.protocol.ErrorCode;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
-import io.castellan.server.copy.AclCopier;
 import io.castellan.server.copy.CopyContext;
-import io.castellan.server.copy.CopyReport;
-import io.castellan.server.copy.GroupOffsetCopier;
-import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.backup.AmqpExport.FedQueue;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.core.Difference.Kind;
+import io.castellan.server.copy.core.TopicAcls;
+import io.castellan.server.copy.state.ClusterState;
+import io.castellan.server.copy.state.ClusterState.StoredLogin;
+import io.castellan.server.copy.state.GroupSnapshot;
+import io.castellan.server.copy.state.StateReader;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.admin.QuotaCalls.EntityQuota;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Reads everything but the topics for a backup. */
@@ -28,7 +31,7 @@ final class ExtrasCollector {
   private final TopicChoice topics;
   private final CopyContext context;
   private final BackupExtras.BlobSink blobs;
-  private final List<String> problems = new ArrayList<>();
+  private final List<Difference> unread = new ArrayList<>();
 
   ExtrasCollector(
       ServerOptions servers, TopicChoice topics, CopyContext context, BackupExtras.BlobSink blobs) {
@@ -47,81 +50,138 @@ final class ExtrasCollector {
   BackupExtras collect(
       ClusterClient client, Set<String> copied, Set<String> kept, BackupExtras earlier)
       throws IOException, InterruptedException {
-    return new BackupExtras(
-        groups(client, copied, kept, earlier),
-        acls(client, topics.filter(TopicChoice::isInternal).or(kept::contains), context.report()),
-        definitions(),
-        znodes());
+    Set<String> deleted = new TreeSet<>(kept);
+    client.allMetadata().topics().forEach(topic -> deleted.remove(String.valueOf(topic.name())));
+    Reading reading =
+        CopyContext.retryUntil(
+            servers.patienceMs(),
+            () -> read(client, copied, earlier),
+            each -> each.reader.isFinal());
+    unread.addAll(reading.reader.unread());
+    ClusterState now = reading.state;
+    ZnodeCopier tree = servers.zooKeeper(context);
+    List<Blob> znodes = List.of();
+    List<StoredLogin> users = now.users();
+    try {
+      if (tree != null) {
+        znodes = tree.save(blobs);
+        users = tree.withCredentials(users, String.valueOf(client.metadata(List.of()).clusterId()));
+      }
+    } catch (ClusterException e) {
+      unread.add(Kind.ZNODES.of(e.getMessage()));
+    }
+    listUsers(users);
+    // Kafka deletes a topic's offsets with it, and those of one that is not read would be too far.
+    GroupSnapshot groups =
+        now.groups()
+            .plusOffsets(
+                earlier
+                    .state()
+                    .groups()
+                    .inTopics(name -> kept.contains(name) && !copied.contains(name)));
+    boolean knowsAcls = unread.stream().noneMatch(each -> each.is(Kind.UNREAD, "acls"));
+    List<AclCreation> acls = acls(now.acls(), earlier.acls(), kept, knowsAcls ? deleted : kept);
+    BackupExtras.AmqpPart amqp = definitions();
+    return BackupExtras.of(
+        new ClusterState(groups, acls, now.quotas(), users),
+        amqp,
+        znodes,
+        List.copyOf(deleted),
+        differences());
   }
 
   /** Returns what could not be read. */
   List<Difference> differences() {
-    return problems.stream().map(Difference.Kind.UNREAD::of).toList();
+    return List.copyOf(unread);
+  }
+
+  private record Reading(ClusterState state, StateReader reader) {}
+
+  /** A backup of some topics takes over the earlier quotas and users if it may not read them. */
+  private Reading read(ClusterClient client, Set<String> copied, BackupExtras earlier) {
+    StateReader reader = new StateReader(client, "cluster");
+    StateReader optional = new StateReader(client, "cluster");
+    StateReader access = topics.isEverything() ? reader : optional;
+    reader.findHidden(topics);
+    List<EntityQuota> quotas = access.quotas();
+    List<StoredLogin> users = access.usersWithCredentials();
+    boolean takesOver = !optional.unread().isEmpty();
+    return new Reading(
+        new ClusterState(
+            reader.groups(copied::contains),
+            reader.acls(),
+            takesOver ? earlier.quotas() : quotas,
+            takesOver ? earlier.users() : users),
+        reader);
   }
 
   /**
-   * Kafka deletes a topic's offsets with it, so those of a topic that is not copied are the earlier
-   * ones.
+   * Returns the ACLs to store. A topic without any may be open to everyone.
+   *
+   * @param inheriting the topics that keep their earlier protection, which may have gone with them
    */
-  private Map<String, List<Commit>> groups(
-      ClusterClient client, Set<String> copied, Set<String> kept, BackupExtras earlier)
-      throws InterruptedException {
-    Map<String, List<Commit>> groups = new TreeMap<>();
-    problems.addAll(
-        CopyContext.retry(
-            servers.patienceMs(),
-            () -> {
-              List<String> failures = new ArrayList<>();
-              groups.putAll(GroupOffsetCopier.read(client, copied::contains, failures::add));
-              return failures;
-            }));
-    earlier
-        .groups()
-        .forEach(
-            (group, commits) ->
-                commits.stream()
-                    .filter(
-                        commit -> !copied.contains(commit.topic()) && kept.contains(commit.topic()))
-                    .forEach(
-                        commit ->
-                            groups.computeIfAbsent(group, key -> new ArrayList<>()).add(commit)));
-    return groups;
+  private List<AclCreation> acls(
+      List<AclCreation> now, List<AclCreation> earlier, Set<String> kept, Set<String> inheriting) {
+    List<AclCreation> acls =
+        new ArrayList<>(
+            TopicAcls.withoutOtherTopics(
+                now, topics.filter(TopicChoice::isInternal).or(kept::contains)));
+    TopicAcls present = new TopicAcls(now);
+    TopicAcls before = new TopicAcls(earlier);
+    for (String topic : inheriting) {
+      List<AclCreation> own = present.of(topic);
+      before.of(topic).stream()
+          .filter(acl -> own.isEmpty() || (TopicAcls.isDenial(acl) && !own.contains(acl)))
+          .forEach(acls::add);
+    }
+    return acls;
   }
 
-  private List<AclCreation> acls(
-      ClusterClient client, Predicate<String> chosen, CopyReport report) {
-    try {
-      return AclCopier.read(client, chosen, "cluster");
-    } catch (ClusterException e) {
-      if (e.error().isRetriable()) {
-        problems.add(e.getMessage());
-      } else if (e.error() != ErrorCode.SECURITY_DISABLED) {
-        report.notice(e.getMessage());
-      }
-      return List.of();
+  private void listUsers(List<StoredLogin> users) {
+    List<String> names =
+        users.stream()
+            .filter(login -> login.credential() == null)
+            .map(StoredLogin::user)
+            .distinct()
+            .toList();
+    if (!names.isEmpty()) {
+      context
+          .report()
+          .line(
+              "The backup has only the names of the SCRAM users %s. Their credentials need a super user of Castellan's brokers, or --zookeeper."
+                  .formatted(String.join(", ", names)));
     }
   }
 
   private BackupExtras.@Nullable AmqpPart definitions() {
     DefinitionsApi api = servers.amqp();
+    if (api == null) {
+      return null;
+    }
     try {
-      return api == null
-          ? null
-          : new BackupExtras.AmqpPart(
-              blobs.add(Unpooled.wrappedBuffer(api.export())), api.streamTopics());
+      AmqpExport export = api.export();
+      export.feeds().forEach(queue -> addPosition(api, queue));
+      return new BackupExtras.AmqpPart(
+          blobs.add(Unpooled.wrappedBuffer(export.json().toString().getBytes(UTF_8))),
+          api.streamTopics());
     } catch (IOException e) {
-      problems.add(String.valueOf(e.getMessage()));
+      unread.add(Kind.AMQP.of(String.valueOf(e.getMessage())));
       return null;
     }
   }
 
-  private List<Blob> znodes() throws IOException {
-    ZnodeCopier tree = servers.zooKeeper(context);
+  private void addPosition(DefinitionsApi api, FedQueue queue) {
     try {
-      return tree == null ? List.of() : tree.save(blobs);
-    } catch (ClusterException e) {
-      problems.add(e.getMessage());
-      return List.of();
+      List<Long> offsets = api.position(queue);
+      if (offsets == null) {
+        unread.add(
+            queue.difference(
+                "has no position in the backup. Servers tell it from Castellan 0.5 on."));
+      } else {
+        queue.setOffsets(offsets);
+      }
+    } catch (IOException e) {
+      unread.add(queue.difference("has no position in the backup. " + e.getMessage()));
     }
   }
 }

@@ -142,7 +142,8 @@ public final class RestoreTool implements CopyContext.Action {
     }
     List<String> problems = fill(first, created, copier);
     if (problems.isEmpty() && amqp != null) {
-      amqp.load(backups.read(requireNonNull(backup.extras().amqp()).definitions()));
+      amqp.load(
+          AmqpExport.parse(backups.read(requireNonNull(backup.extras().amqp()).definitions())));
       report.line("Restored AMQP's definitions.");
       problems.addAll(
           CopyContext.retry(patienceMs, () -> List.copyOf(created.check(specs).values())));

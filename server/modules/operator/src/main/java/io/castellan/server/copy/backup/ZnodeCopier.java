@@ -4,12 +4,14 @@ import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
+import io.castellan.server.copy.state.ClusterState.StoredLogin;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.RequestBatches;
@@ -32,6 +34,7 @@ import io.castellan.zk.protocol.message.Sync;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -72,6 +75,9 @@ final class ZnodeCopier {
   private final BlockingZkCalls calls;
   private final CopyReport report;
   private final boolean hasChroot;
+
+  /** The roots of Kafka clusters that {@link #save} has come across. */
+  private final List<String> kafkaRoots = new ArrayList<>();
 
   ZnodeCopier(String address, Map<String, String> config, CopyContext context) {
     Map<String, String> keys = new HashMap<>(config);
@@ -128,11 +134,10 @@ final class ZnodeCopier {
     requireRoot();
     List<Blob> blobs = new ArrayList<>();
     List<Znode> unsaved = new ArrayList<>();
-    List<String> kafkaRoots = new ArrayList<>();
     Deque<List<String>> pending = new ArrayDeque<>(List.of(List.of("/")));
     for (long size = 0; !pending.isEmpty(); ) {
       List<String> next = new ArrayList<>();
-      for (Znode znode : read(pending.pop(), kafkaRoots, next)) {
+      for (Znode znode : read(pending.pop(), next)) {
         unsaved.add(znode);
         size += znode.path.length() + (znode.data == null ? 0L : znode.data.length);
       }
@@ -155,8 +160,44 @@ final class ZnodeCopier {
     return blobs;
   }
 
+  /** Adds the credentials that a cluster keeps in the saved tree, if this login may read them. */
+  List<StoredLogin> withCredentials(List<StoredLogin> users, String clusterId) {
+    try {
+      for (String root : kafkaRoots) {
+        // After a migration to KRaft, the znodes have old passwords.
+        if (json(root + "/cluster/id").path("id").asText().equals(clusterId)
+            && hasController(root)) {
+          return users.stream()
+              .map(login -> login.credential() == null ? withCredential(login, root) : login)
+              .toList();
+        }
+      }
+    } catch (ClusterException e) {
+      report.notice(e.getMessage());
+    }
+    return users;
+  }
+
+  private boolean hasController(String root) {
+    return data(List.of(root + "/controller")).values().stream()
+        .anyMatch(znode -> znode.stat().ephemeralOwner() != 0);
+  }
+
+  private StoredLogin withCredential(StoredLogin login, String root) {
+    String name = URLEncoder.encode(login.user(), UTF_8).replace("*", "%2A").replace("+", "%20");
+    return login.with(
+        json(root + "/config/users/" + name).path("config").path(login.mechanism()).textValue());
+  }
+
+  private JsonNode json(String path) {
+    GetData.Response znode = data(List.of(path)).get(path);
+    byte[] text = znode == null ? null : znode.data();
+    return JsonMappers.readOrMissing(
+        JsonMappers.STRICT, text == null ? "" : new String(text, UTF_8));
+  }
+
   /** Adds the paths of the znodes' children to {@code next}. */
-  private List<Znode> read(List<String> paths, List<String> kafkaRoots, List<String> next) {
+  private List<Znode> read(List<String> paths, List<String> next) {
     Map<String, GetData.Response> data = data(paths);
     Map<String, GetAcl.Response> acls = calls.call(paths, zk::getAcl);
     Map<String, GetChildren.Response> children =

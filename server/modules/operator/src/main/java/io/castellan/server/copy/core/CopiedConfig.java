@@ -1,9 +1,14 @@
 package io.castellan.server.copy.core;
 
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigKey;
+import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.copy.core.Difference.Kind;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -50,14 +55,42 @@ public final class CopiedConfig {
     return config;
   }
 
+  /** Returns a topic as its copy should be, and reports the settings that no copy can have. */
+  public static TopicSpec expected(
+      String name,
+      TopicSpec source,
+      Map<String, String> overrides,
+      int replicas,
+      Consumer<Difference> onInvalid) {
+    Map<String, String> own = new TreeMap<>(source.config());
+    own.keySet().removeIf(key -> LOCAL.contains(key) || overrides.containsKey(key));
+    Consumer<String> onProblem =
+        problem ->
+            onInvalid.accept(
+                Kind.CONFIG.of(name, "Topic " + name + " is copied without a setting: " + problem));
+    return new TopicSpec(
+        source.origin(), source.partitions(), replicas, of(own, overrides, replicas, onProblem));
+  }
+
   /** Returns the keys that differ. */
   public static Set<String> changed(Map<String, String> current, Map<String, String> wanted) {
     Set<String> keys = new TreeSet<>(current.keySet());
     keys.removeAll(LOCAL);
     keys.removeAll(PINNED);
     keys.addAll(wanted.keySet());
-    keys.removeIf(key -> Objects.equals(current.get(key), wanted.get(key)));
+    keys.removeIf(key -> Objects.equals(meaning(key, current), meaning(key, wanted)));
     return keys;
+  }
+
+  /** A broker describes a value in its own spelling, such as 0.5 for 0.50. */
+  private static @Nullable Object meaning(String name, Map<String, String> config) {
+    String text = config.get(name);
+    ConfigKey key = ConfigTable.topic().find(name);
+    try {
+      return text == null || key == null ? text : key.parse(text);
+    } catch (ConfigException e) {
+      return text;
+    }
   }
 
   /**
@@ -83,6 +116,13 @@ public final class CopiedConfig {
   public static long retentionMs(Map<String, String> config) {
     return config.getOrDefault("cleanup.policy", "").contains("delete")
         ? limit(config.get("retention.ms"))
+        : Long.MAX_VALUE;
+  }
+
+  /** Returns the size of a partition at which records are deleted. */
+  public static long retentionBytes(Map<String, String> config) {
+    return config.getOrDefault("cleanup.policy", "").contains("delete")
+        ? limit(config.get("retention.bytes"))
         : Long.MAX_VALUE;
   }
 

@@ -59,6 +59,10 @@ public record Difference(String name, String text) {
     }
   }
 
+  public boolean is(Kind kind, String subject) {
+    return name.equals(kind.of(subject, "").name);
+  }
+
   public boolean is(Kind kind) {
     return (name + ":").startsWith(kind + ":");
   }
