@@ -164,7 +164,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- S3 and its credentials, for tiered storage; maintained by AWS. It loads with the first request to a bucket. Of its smaller
+      <!-- S3 and its credentials, for tiered storage, backups and MSK; maintained by AWS. It loads with its first use. Of its smaller
            HTTP clients, the JDK's sends no proxy login for HTTPS, and Apache's version 4 is deprecated. -->
       <dependency>
         <groupId>software.amazon.awssdk</groupId>
@@ -192,6 +192,18 @@
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>apache5-client</artifactId>
         <version>${aws-sdk.version}</version>
+      </dependency>
+      <!-- AWS's own IAM login for Kafka, with which a test compares ours. It runs on the SDK above. -->
+      <dependency>
+        <groupId>software.amazon.msk</groupId>
+        <artifactId>aws-msk-iam-auth</artifactId>
+        <version>2.4.0</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <!-- HTTP/1.1 for outgoing requests; it loads with the first one. The version must be the one that AWS's SDK brings. -->
       <dependency>

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.lifecycle.EmbeddedModeFlag;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.profiles.ProfileFile;
@@ -54,6 +55,21 @@ public final class AwsEnvironment {
     if (!EmbeddedModeFlag.isEnabled()) {
       setDefault(SdkSystemSetting.AWS_REGION, region);
       setDefault(SdkSystemSetting.SYNC_HTTP_SERVICE_IMPL, AwsHttpService.class.getName());
+    }
+  }
+
+  /**
+   * The SDK finds its parts through the thread's class loader, which in the test kit is the
+   * application's.
+   */
+  public static <T> T isolated(Supplier<T> task) {
+    Thread thread = Thread.currentThread();
+    ClassLoader before = thread.getContextClassLoader();
+    thread.setContextClassLoader(AwsEnvironment.class.getClassLoader());
+    try {
+      return task.get();
+    } finally {
+      thread.setContextClassLoader(before);
     }
   }
 

@@ -55,7 +55,7 @@ public record ConsoleKafkaConnectionConfig(
     }
     KafkaClientSecurityConfig noCredentials =
         new KafkaClientSecurityConfig(
-            ConsoleConfig.withoutKeyStore(listener.tls()), null, null, "", null);
+            ConsoleConfig.withoutKeyStore(listener.tls()), null, null, "", null, false);
     return new ConsoleKafkaConnectionConfig(
         name,
         List.of(),

@@ -17,18 +17,24 @@ import org.jspecify.annotations.Nullable;
  * @param jaas {@code sasl.jaas.config}, which is secret; null to use the JVM's JAAS file
  * @param kerberosService the service name in the brokers' Kerberos principals, or empty
  * @param oauthLogin how OAUTHBEARER tokens are obtained; null without an identity provider
+ * @param awsIam whether the login is that of Amazon MSK, with either of its mechanisms
  */
 public record KafkaClientSecurityConfig(
     @Nullable TlsSettings tls,
     @Nullable String mechanism,
     @Nullable String jaas,
     String kerberosService,
-    @Nullable OAuthLoginSettings oauthLogin) {
+    @Nullable OAuthLoginSettings oauthLogin,
+    boolean awsIam) {
 
   /** Plaintext connections without authentication. */
   public static final KafkaClientSecurityConfig NONE =
-      new KafkaClientSecurityConfig(null, null, null, "", null);
+      new KafkaClientSecurityConfig(null, null, null, "", null, false);
 
+  public static final String IAM_MECHANISM = "AWS_MSK_IAM";
+
+  private static final String IAM_OAUTH_HANDLER =
+      "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler";
   private static final List<String> PROTOCOLS =
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
@@ -67,12 +73,18 @@ public record KafkaClientSecurityConfig(
         protocol.startsWith("SASL")
             ? entries.getOrDefault("sasl.mechanism", "GSSAPI").trim()
             : null;
+    boolean oauth = OAuthBearerConfigResolver.MECHANISM.equals(mechanism);
+    boolean awsIam =
+        IAM_MECHANISM.equals(mechanism)
+            || (oauth
+                && keys.textOrEmpty("sasl.login.callback.handler.class").equals(IAM_OAUTH_HANDLER));
     return new KafkaClientSecurityConfig(
         protocol.endsWith("SSL") ? KafkaTlsConfigReader.of(keys, protocol) : null,
         mechanism,
         keys.text("sasl.jaas.config"),
         keys.textOrEmpty("sasl.kerberos.service.name"),
-        OAuthBearerConfigResolver.MECHANISM.equals(mechanism) ? OAuthLoginSettings.of(keys) : null);
+        oauth && !awsIam ? OAuthLoginSettings.of(keys) : null,
+        awsIam);
   }
 
   /** Reads the {@code ssl.} keys of a client, such as those among the options of a JAAS module. */

@@ -58,8 +58,11 @@ final class ConnectionDiagnosis {
     }
     return switch (failure.kind()) {
       case AUTHENTICATION_FAILED ->
-          "%s Check the login in sasl.jaas.config, and that %s knows it for %s (%s)."
-              .formatted(e.getMessage(), address, security.mechanism(), failure.getMessage());
+          security.awsIam()
+              ? "%s Check that the AWS identity's policy allows kafka-cluster:Connect, and this machine's clock (%s)."
+                  .formatted(e.getMessage(), failure.getMessage())
+              : "%s Check the login in sasl.jaas.config, and that %s knows it for %s (%s)."
+                  .formatted(e.getMessage(), address, security.mechanism(), failure.getMessage());
       case UNSUPPORTED_VERSION ->
           failure.api() == ApiKey.METADATA
               ? notBroker(address, "probably a KRaft controller")

@@ -4,6 +4,7 @@ import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.auth.oauth.OAuthBearerClientLogin;
 import io.castellan.server.auth.oauth.UnsecuredOAuthBearerMechanism;
+import io.castellan.server.aws.MskIamLogin;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.OAuthLoginSettings;
@@ -43,12 +44,15 @@ public final class KafkaClientSaslLoginFactory {
     if (mechanism == null) {
       return null;
     }
+    if (security.awsIam()) {
+      return MskIamLogin.create(mechanism, section(security.jaas()));
+    }
     if (mechanism.equals(UnsecuredOAuthBearerMechanism.NAME)) {
       return oauthBearerLogin(security);
     }
     JaasSection section = section(security.jaas());
     if (mechanism.equals("GSSAPI")) {
-      refusePassword(section);
+      refuseOtherLogins(section);
     }
     SaslClientLogin login =
         KafkaSaslLoginFactory.create(mechanism, section, security.kerberosService());
@@ -62,7 +66,7 @@ public final class KafkaClientSaslLoginFactory {
   public static void check(KafkaClientSecurityConfig security) throws IOException {
     if ("GSSAPI".equals(security.mechanism())) {
       JaasSection section = section(security.jaas());
-      refusePassword(section);
+      refuseOtherLogins(section);
       section.checkKeytab();
       KafkaSaslLoginFactory.serviceName(section, security.kerberosService());
     } else {
@@ -70,7 +74,11 @@ public final class KafkaClientSaslLoginFactory {
     }
   }
 
-  private static void refusePassword(JaasSection section) {
+  private static void refuseOtherLogins(JaasSection section) {
+    if (section.hasModule("software.amazon.msk.auth.iam.IAMLoginModule")) {
+      throw new ConfigException(
+          "sasl.mechanism is GSSAPI, the default, but the login is AWS's. Set it to AWS_MSK_IAM");
+    }
     if (section.modules().stream()
         .allMatch(module -> module.className().matches(".*\\.(Plain|Scram)LoginModule"))) {
       throw new ConfigException(

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.tier.s3;
 
+import static io.castellan.server.aws.AwsEnvironment.isolated;
+
 import io.castellan.server.aws.AwsHttpService;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.net.BlockingTaskThreadPools;
@@ -12,7 +14,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -155,21 +156,6 @@ final class SdkSession implements AutoCloseable {
       // The providers have retried already.
       throw new UncheckedIOException(
           S3Failure.permanent("no credentials: " + S3Failure.of(e, List.of()).getMessage()));
-    }
-  }
-
-  /**
-   * The SDK finds its parts through the thread's class loader, which in the test kit is the
-   * application's.
-   */
-  private static <T> T isolated(Supplier<T> task) {
-    Thread thread = Thread.currentThread();
-    ClassLoader before = thread.getContextClassLoader();
-    thread.setContextClassLoader(SdkSession.class.getClassLoader());
-    try {
-      return task.get();
-    } finally {
-      thread.setContextClassLoader(before);
     }
   }
 
