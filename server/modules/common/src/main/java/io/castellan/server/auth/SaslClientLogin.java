@@ -43,13 +43,5 @@ public interface SaslClientLogin {
 
     /** Learns that the server has rejected the credential. Never blocks. */
     default void onRejected() {}
-
-    /**
-     * Returns the remaining lifetime of the credential, or {@code Long.MAX_VALUE} if it does not
-     * limit the session.
-     */
-    default long lifetimeMs() {
-      return Long.MAX_VALUE;
-    }
   }
 }

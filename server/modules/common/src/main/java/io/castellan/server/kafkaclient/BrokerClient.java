@@ -209,8 +209,7 @@ public final class BrokerClient implements KafkaSender {
 
   /**
    * Sets a listener that runs on the event loop whenever the connection closes, except after {@link
-   * #close}. The listener also runs when the connection is replaced before its SASL session
-   * expires, because the broker could restart during that gap.
+   * #close}.
    */
   public void setDisconnectListener(Runnable listener) {
     loop.execute(() -> disconnectListener = listener);
@@ -256,9 +255,12 @@ public final class BrokerClient implements KafkaSender {
 
   private void onSend(PendingBrokerRequest<?> pending) {
     BrokerClientConnection current = connection;
+    if (current != null) {
+      current.renewIfDue();
+    }
     if (closed) {
       pending.fail(Kind.NO_RESPONSE, withBrokerAddress("client was closed"));
-    } else if (current != null && !current.isDraining()) {
+    } else if (current != null && !current.isRenewing()) {
       current.send(pending);
     } else {
       unsent.add(pending);
@@ -325,6 +327,11 @@ public final class BrokerClient implements KafkaSender {
       return;
     }
     connection = opened;
+    sendUnsent(opened);
+  }
+
+  /** Sends the requests that have waited for a connection or its SASL session. */
+  void sendUnsent(BrokerClientConnection opened) {
     PendingBrokerRequest<?> pending;
     while ((pending = unsent.poll()) != null) {
       opened.send(pending);
@@ -342,9 +349,9 @@ public final class BrokerClient implements KafkaSender {
       if (!closed) {
         disconnectListener.run();
       }
-      if (!closed && closedConnection.isDraining()) {
-        // The connection was closed because its SASL session was about to expire. Reconnect now, so
-        // that the next request does not wait for authentication.
+      if (!closed && closedConnection.isRenewing()) {
+        // The waiting requests get a new connection. A broker refuses to renew a session for
+        // another principal, which each session of an AWS role may be.
         connect();
       }
     }

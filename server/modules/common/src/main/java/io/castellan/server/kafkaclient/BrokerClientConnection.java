@@ -1,5 +1,8 @@
 package io.castellan.server.kafkaclient;
 
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.FrameTooLargeException;
 import io.castellan.kafka.protocol.ResponseHeader;
@@ -12,6 +15,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import java.util.ArrayDeque;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,10 +25,17 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
   private static final int MIN_TICK_MS = 10;
 
   /**
-   * The fraction of the SASL session lifetime after which the connection is replaced, as in Apache
-   * Kafka's clients.
+   * The fraction of the SASL session lifetime after which a request waits for a new login, as in
+   * Apache Kafka's clients.
    */
   private static final double SESSION_LIFETIME_FRACTION = 0.85;
+
+  private enum Session {
+    VALID,
+    /** It is about to expire, and the requests in flight are being answered. */
+    DRAINING,
+    RENEWING
+  }
 
   private final BrokerClient client;
   private final Codecs codecs;
@@ -33,8 +44,15 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
   private final ArrayDeque<PendingBrokerRequest<?>> inFlight = new ArrayDeque<>();
   private @Nullable ChannelHandlerContext context;
   private @Nullable ScheduledFuture<?> timeoutCheck;
-  private @Nullable ScheduledFuture<?> drainTimer;
-  private boolean draining;
+  private Session session = Session.VALID;
+
+  /** Null if the session does not expire. */
+  private @Nullable Consumer<ChannelHandlerContext> reauthentication;
+
+  /** When the session or its renewal began. */
+  private long sessionStartNanos;
+
+  private long renewAfterNanos;
   private String closeReason = "closed the connection";
   private boolean authenticationFailed;
   private int oldestCorrelationId;
@@ -66,37 +84,45 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
             .scheduleAtFixedRate(this::checkTimeout, firstNanos, tickNanos, TimeUnit.NANOSECONDS);
   }
 
+  /** Starts a SASL session, whose lifetime is 0 if it does not expire. */
+  void onAuthenticated(long sessionMs, Consumer<ChannelHandlerContext> reauthenticate) {
+    reauthentication = sessionMs > 0 ? reauthenticate : null;
+    sessionStartNanos = System.nanoTime();
+    renewAfterNanos = TimeUnit.MILLISECONDS.toNanos((long) (sessionMs * SESSION_LIFETIME_FRACTION));
+    if (isRenewing()) {
+      session = Session.VALID;
+      client.sendUnsent(this);
+    }
+  }
+
   /**
-   * Schedules this connection to be replaced shortly before its SASL session expires. After expiry,
-   * the broker would close it on the next request (KIP-368). The connection closes once all
-   * outstanding responses have arrived.
+   * Renews the SASL session if it is about to expire, because the broker would then close the
+   * connection at the next request (KIP-368). An idle connection needs no timer: an expired session
+   * can still be renewed.
    */
-  void onAuthenticated(long sessionMs) {
-    ChannelHandlerContext ctx = context;
-    if (ctx != null) {
-      drainTimer =
-          ctx.executor()
-              .schedule(
-                  this::startDraining,
-                  (long) (sessionMs * SESSION_LIFETIME_FRACTION),
-                  TimeUnit.MILLISECONDS);
+  void renewIfDue() {
+    if (reauthentication != null
+        && session == Session.VALID
+        && System.nanoTime() - sessionStartNanos >= renewAfterNanos) {
+      session = Session.DRAINING;
+      renewIfDrained();
     }
   }
 
-  private void startDraining() {
-    draining = true;
-    closeIfDone();
-  }
-
-  private void closeIfDone() {
-    if (draining && inFlight.isEmpty()) {
-      close("SASL session is about to expire");
+  private void renewIfDrained() {
+    if (session == Session.DRAINING
+        && inFlight.isEmpty()
+        && context != null
+        && context.channel().isActive()) {
+      session = Session.RENEWING;
+      sessionStartNanos = System.nanoTime();
+      requireNonNull(reauthentication).accept(context);
     }
   }
 
-  /** Returns whether the connection accepts no new requests and closes after the last response. */
-  boolean isDraining() {
-    return draining;
+  /** Returns whether new requests must wait for a new SASL session. */
+  boolean isRenewing() {
+    return session != Session.VALID;
   }
 
   /** Writes a request. Its callback receives the response or the failure. */
@@ -151,7 +177,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     inFlight.poll();
     oldestCorrelationId++;
     completeRequest(pending, frame);
-    closeIfDone();
+    renewIfDrained();
   }
 
   private <R extends Record> void completeRequest(PendingBrokerRequest<R> pending, ByteBuf frame) {
@@ -192,9 +218,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     if (timeoutCheck != null) {
       timeoutCheck.cancel(false);
     }
-    if (drainTimer != null) {
-      drainTimer.cancel(false);
-    }
+
     client.onClosed(this);
     PendingBrokerRequest<?> pending;
     while ((pending = inFlight.poll()) != null) {
@@ -209,6 +233,10 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
       if (waitedMs > config.requestTimeoutMs()) {
         close(BrokerException.TIMED_OUT + oldest.api() + " for " + waitedMs + " ms");
       }
+    } else if (session == Session.RENEWING
+        && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sessionStartNanos)
+            > config.requestTimeoutMs()) {
+      close(BrokerException.TIMED_OUT + ApiKey.SASL_AUTHENTICATE);
     }
   }
 }

@@ -21,7 +21,7 @@ public final class ClientSecurityInitializer implements ChannelSecurityInitializ
 
   private final @Nullable TlsContext tls;
   private final @Nullable SaslClientLogin login;
-  private final long maxSessionMs;
+
   private final Codecs codecs;
 
   /**
@@ -29,13 +29,12 @@ public final class ClientSecurityInitializer implements ChannelSecurityInitializ
    *
    * @param tls null for plaintext connections
    * @param login null if the listener does not use SASL
-   * @param maxSessionMs the SASL session lifetime on the brokers, or 0 if it does not expire
    */
   public ClientSecurityInitializer(
-      @Nullable TlsContext tls, @Nullable SaslClientLogin login, long maxSessionMs, Codecs codecs) {
+      @Nullable TlsContext tls, @Nullable SaslClientLogin login, Codecs codecs) {
     this.tls = tls;
     this.login = login;
-    this.maxSessionMs = maxSessionMs;
+
     this.codecs = codecs;
   }
 
@@ -48,7 +47,7 @@ public final class ClientSecurityInitializer implements ChannelSecurityInitializ
       throws IOException {
     SaslClientLogin login = KafkaClientSaslLoginFactory.create(security);
     return new ClientSecurityInitializer(
-        security.tls() == null ? null : TlsContext.open(security.tls()), login, 0, codecs);
+        security.tls() == null ? null : TlsContext.open(security.tls()), login, codecs);
   }
 
   @Override
@@ -65,8 +64,7 @@ public final class ClientSecurityInitializer implements ChannelSecurityInitializ
           .pipeline()
           .addLast(
               frameDecoder,
-              new KafkaSaslClientHandler(
-                  login, address.getHostString(), maxSessionMs, codecs, frameDecoder));
+              new KafkaSaslClientHandler(login, address.getHostString(), codecs, frameDecoder));
     }
   }
 }

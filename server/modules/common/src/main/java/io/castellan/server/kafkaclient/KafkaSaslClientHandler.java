@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.ResponseHeader;
+import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
 import io.castellan.kafka.protocol.message.SaslHandshake;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
@@ -25,8 +26,8 @@ import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Authenticates a new connection to a broker with SASL and then removes itself from the pipeline.
- * Writes are queued until then. Owned by the connection's event loop.
+ * Authenticates a connection to a broker with SASL, for the first time or again, and then removes
+ * itself from the pipeline. Writes are queued until then. Owned by the connection's event loop.
  */
 final class KafkaSaslClientHandler extends ChannelDuplexHandler {
   /**
@@ -35,48 +36,78 @@ final class KafkaSaslClientHandler extends ChannelDuplexHandler {
    */
   private static final short HANDSHAKE_VERSION = 1;
 
-  private static final short AUTHENTICATE_VERSION = 0;
+  /** The first SaslAuthenticate version with the session's lifetime (KIP-368). */
+  private static final short LIFETIME_VERSION = 1;
+
+  private static final short UNKNOWN = -1;
 
   private record PendingWrite(Object message, ChannelPromise promise) {}
 
   private final SaslClientLogin login;
   private final String host;
-  private final long maxSessionMs;
+
   private final Codecs codecs;
-  private final KafkaFrameDecoder frameDecoder;
+  private final @Nullable KafkaFrameDecoder frameDecoder;
   private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
   private SaslClientLogin.@Nullable ClientExchange exchange;
   private boolean started;
   private int correlationId;
+  private short authenticateVersion = UNKNOWN;
 
   /**
    * Creates the handler.
    *
-   * @param maxSessionMs the SASL session lifetime, or 0 if it does not expire
-   * @param frameDecoder decodes the SASL responses and is removed together with this handler
+   * @param frameDecoder decodes the SASL responses and is removed together with this handler; null
+   *     if the connection's own decoder comes first
    */
   KafkaSaslClientHandler(
-      SaslClientLogin login,
-      String host,
-      long maxSessionMs,
-      Codecs codecs,
-      KafkaFrameDecoder frameDecoder) {
+      SaslClientLogin login, String host, Codecs codecs, @Nullable KafkaFrameDecoder frameDecoder) {
     this.login = login;
     this.host = host;
-    this.maxSessionMs = maxSessionMs;
+
     this.codecs = codecs;
     this.frameDecoder = frameDecoder;
   }
 
   @Override
   public void channelActive(ChannelHandlerContext context) {
+    if (context.pipeline().get(BrokerClientConnection.class) == null) {
+      // Another protocol follows the login, so the session cannot be renewed.
+      sendHandshake(context, 0);
+    } else {
+      sendRequest(
+          context,
+          ApiKey.API_VERSIONS,
+          (short) 0,
+          ApiVersions.Request.class,
+          new ApiVersions.Request("", "", null, -1));
+    }
+    context.fireChannelActive();
+  }
+
+  /** Starts another login on a connection that has no request in flight. */
+  private void reauthenticate(ChannelHandlerContext connection) {
+    var next = new KafkaSaslClientHandler(login, host, codecs, null);
+    connection.pipeline().addBefore(connection.name(), null, next);
+    next.sendHandshake(connection.pipeline().context(next), authenticateVersion);
+  }
+
+  private void onVersionsResponse(ChannelHandlerContext context, ByteBuf frame) {
+    ResponseHeader.read(frame, ApiKey.API_VERSIONS.responseHeaderVersion(0));
+    var versions =
+        new BrokerApiVersions(codecs.of(ApiVersions.Response.class, 0).read(frame).apiKeys());
+    sendHandshake(
+        context, Math.max(0, versions.nearest(ApiKey.SASL_AUTHENTICATE, LIFETIME_VERSION)));
+  }
+
+  private void sendHandshake(ChannelHandlerContext context, int versionOfAuthenticate) {
+    authenticateVersion = (short) versionOfAuthenticate;
     sendRequest(
         context,
         ApiKey.SASL_HANDSHAKE,
         HANDSHAKE_VERSION,
         SaslHandshake.Request.class,
         new SaslHandshake.Request(login.mechanism()));
-    context.fireChannelActive();
   }
 
   private <Q extends Record> void sendRequest(
@@ -93,7 +124,9 @@ final class KafkaSaslClientHandler extends ChannelDuplexHandler {
   public void channelRead(ChannelHandlerContext context, Object message) throws IOException {
     ByteBuf frame = (ByteBuf) message;
     try {
-      if (exchange == null) {
+      if (authenticateVersion == UNKNOWN) {
+        onVersionsResponse(context, frame);
+      } else if (exchange == null) {
         onHandshakeResponse(context, frame);
       } else {
         onAuthenticateResponse(context, frame, exchange);
@@ -157,7 +190,7 @@ final class KafkaSaslClientHandler extends ChannelDuplexHandler {
     sendRequest(
         context,
         ApiKey.SASL_AUTHENTICATE,
-        AUTHENTICATE_VERSION,
+        authenticateVersion,
         SaslAuthenticate.Request.class,
         new SaslAuthenticate.Request(Bytes.wrap(token)));
   }
@@ -165,10 +198,9 @@ final class KafkaSaslClientHandler extends ChannelDuplexHandler {
   private void onAuthenticateResponse(
       ChannelHandlerContext context, ByteBuf frame, SaslClientLogin.ClientExchange current)
       throws IOException {
-    ResponseHeader.read(
-        frame, ApiKey.SASL_AUTHENTICATE.responseHeaderVersion(AUTHENTICATE_VERSION));
+    ResponseHeader.read(frame, ApiKey.SASL_AUTHENTICATE.responseHeaderVersion(authenticateVersion));
     SaslAuthenticate.Response response =
-        codecs.of(SaslAuthenticate.Response.class, AUTHENTICATE_VERSION).read(frame);
+        codecs.of(SaslAuthenticate.Response.class, authenticateVersion).read(frame);
     if (response.errorCode() != ErrorCode.NONE.code()) {
       current.onRejected();
       String message = login + " failed to authenticate: " + response.errorMessage();
@@ -181,26 +213,26 @@ final class KafkaSaslClientHandler extends ChannelDuplexHandler {
             ? new byte[0]
             : current.evaluateChallenge(response.authBytes().toByteArray());
     if (current.isComplete() && next.length == 0) {
-      finish(context, current.lifetimeMs());
+      finish(context, response.sessionLifetimeMs());
     } else {
       sendToken(context, next);
     }
   }
 
-  private void finish(ChannelHandlerContext context, long credentialLifetimeMs) {
+  private void finish(ChannelHandlerContext context, long sessionMs) {
     PendingWrite next;
     while ((next = pendingWrites.poll()) != null) {
       context.write(next.message(), next.promise());
     }
     context.flush();
     BrokerClientConnection connection = context.pipeline().get(BrokerClientConnection.class);
-    long sessionMs =
-        maxSessionMs > 0 ? Math.min(maxSessionMs, credentialLifetimeMs) : credentialLifetimeMs;
-    if (sessionMs != Long.MAX_VALUE && connection != null) {
-      connection.onAuthenticated(sessionMs);
+    if (frameDecoder != null) {
+      context.pipeline().remove(frameDecoder);
     }
-    context.pipeline().remove(frameDecoder);
     context.pipeline().remove(this);
+    if (connection != null) {
+      connection.onAuthenticated(sessionMs, this::reauthenticate);
+    }
   }
 
   @Override

@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps a login's token until its refresh is due.
  *
- * <p>No background thread refreshes the token. Instead, opening a connection fetches a new token if
- * a refresh is due. Connections are reopened before their token expires. A rejected token is due
- * early, because the provider may have revoked it or its signing key.
+ * <p>No background thread refreshes the token. Instead, a login fetches a new token if a refresh is
+ * due. Connections log in again before their token expires. A rejected token is due early, because
+ * the provider may have revoked it or its signing key.
  */
 final class AccessTokenCache implements AccessToken.Source {
   private static final Logger log = LoggerFactory.getLogger(AccessTokenCache.class);

@@ -15,16 +15,14 @@ import org.jspecify.annotations.Nullable;
 public final class OAuthBearerClientLogin implements SaslClientLogin {
   private final AccessToken.Source tokens;
   private final Map<String, String> extensions = new TreeMap<>();
-  private final InstantSource clock;
 
-  private OAuthBearerClientLogin(AccessToken.Source tokens, InstantSource clock) {
+  private OAuthBearerClientLogin(AccessToken.Source tokens) {
     this.tokens = tokens;
-    this.clock = clock;
   }
 
   private OAuthBearerClientLogin(
-      AccessToken.Source tokens, JaasSection jaas, String extensionPrefix, InstantSource clock) {
-    this(tokens, clock);
+      AccessToken.Source tokens, JaasSection jaas, String extensionPrefix) {
+    this(tokens);
     JaasOptions.of(jaas)
         .forEach(
             (name, value) -> {
@@ -45,15 +43,13 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
       @Nullable OAuthLoginSettings settings, JaasSection jaas, InstantSource clock) {
     if (settings != null) {
       String prefix = settings.tokenUrl() == null ? StrimziOptions.EXTENSION_PREFIX : "extension_";
-      return new OAuthBearerClientLogin(
-          new AccessTokenCache(settings, jaas, clock), jaas, prefix, clock);
+      return new OAuthBearerClientLogin(new AccessTokenCache(settings, jaas, clock), jaas, prefix);
     }
     return UnsecuredOAuthTokenGenerator.isConfigured(JaasOptions.of(jaas))
         ? new OAuthBearerClientLogin(
             new UnsecuredOAuthTokenGenerator(JaasOptions.of(jaas), clock),
             jaas,
-            "unsecuredLoginExtension_",
-            clock)
+            "unsecuredLoginExtension_")
         : null;
   }
 
@@ -62,8 +58,7 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
    * whether the token has expired; the broker does.
    */
   public static SaslClientLogin withToken(String token) {
-    return new OAuthBearerClientLogin(
-        () -> new AccessToken(token, Long.MAX_VALUE), InstantSource.system());
+    return new OAuthBearerClientLogin(() -> new AccessToken(token, Long.MAX_VALUE));
   }
 
   @Override
@@ -121,11 +116,6 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
     @Override
     public void onRejected() {
       tokens.onRejected(token);
-    }
-
-    @Override
-    public long lifetimeMs() {
-      return Math.max(1, token.expiresMs() - clock.millis());
     }
   }
 }

@@ -130,6 +130,6 @@ class OAuthBearerClientLoginTest {
         Objects.requireNonNull(server.evaluateResponse(client.evaluateChallenge(new byte[0]))));
     assertTrue(client.isComplete());
     assertEquals("broker", server.authorizationId());
-    assertEquals(3_600_000, client.lifetimeMs());
+    assertEquals(3_600_000, server.lifetimeMs());
   }
 }

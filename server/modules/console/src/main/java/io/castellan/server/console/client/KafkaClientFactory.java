@@ -83,7 +83,7 @@ public final class KafkaClientFactory {
   private KafkaClusterClient create(@Nullable TlsSettings tls, @Nullable SaslClientLogin login) {
     TlsContext context = tls == null ? null : TlsContext.open(tls);
     NettyTransport secured =
-        transport.withSecurity(new ClientSecurityInitializer(context, login, 0, codecs));
+        transport.withSecurity(new ClientSecurityInitializer(context, login, codecs));
     return new KafkaClusterClient(
         new ClusterClient(
             bootstrapServers,

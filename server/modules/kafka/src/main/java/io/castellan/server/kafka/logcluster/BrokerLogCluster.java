@@ -4,12 +4,10 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
-import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
-import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.common.TopicPartition;
@@ -33,13 +31,11 @@ import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
-import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
 import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.logs.ElectableLog;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.RecordLog;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.tls.TlsContext;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -328,19 +324,8 @@ public final class BrokerLogCluster implements LogCluster {
    */
   public BiFunction<Integer, String, KafkaSender> clientsAs(
       String otherListener, KafkaClientSecurityConfig security) throws IOException {
-    ListenerSecurity.Sasl sasl = config.listeners().security(otherListener).sasl();
-    SaslClientLogin login = KafkaClientSaslLoginFactory.create(security);
     NettyTransport transport =
-        network
-            .transport()
-            .withSecurity(
-                new ClientSecurityInitializer(
-                    security.tls() == null ? null : TlsContext.open(security.tls()),
-                    login,
-                    sasl == null || login == null
-                        ? 0
-                        : sasl.maxSessionMs().getOrDefault(login.mechanism(), 0L),
-                    network.codecs()));
+        network.transport().withSecurity(ClientSecurityInitializer.of(security, network.codecs()));
     return (brokerId, clientId) -> client(brokerId, clientId, otherListener, transport);
   }
 

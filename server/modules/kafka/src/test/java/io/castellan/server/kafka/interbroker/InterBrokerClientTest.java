@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.PasswordSaslClientLogin;
@@ -34,6 +35,8 @@ import javax.security.sasl.SaslException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the inter-broker client against a scripted socket. */
 class InterBrokerClientTest {
@@ -77,7 +80,7 @@ class InterBrokerClientTest {
     CompletableFuture<Short> second = callStopReplica();
     CompletableFuture<Short> lost;
     try (Socket socket = peer.accept()) {
-      offerStopReplica(socket, 3);
+      offer(socket, ApiKey.STOP_REPLICA, 3);
       respond(socket, readRequest(socket), 11);
       respond(socket, readRequest(socket), 77);
       assertEquals((short) 11, await(first));
@@ -89,7 +92,7 @@ class InterBrokerClientTest {
 
     CompletableFuture<Short> afterDowngrade = callStopReplica();
     try (Socket socket = peer.accept()) {
-      offerStopReplica(socket, 2);
+      offer(socket, ApiKey.STOP_REPLICA, 2);
       assertTrue(failureReason(afterDowngrade).contains("does not support"));
     }
   }
@@ -114,7 +117,7 @@ class InterBrokerClientTest {
     assertEquals("not registered", failureReason(callStopReplica()));
     CompletableFuture<Short> next = callStopReplica();
     try (Socket socket = peer.accept()) {
-      offerStopReplica(socket, 3);
+      offer(socket, ApiKey.STOP_REPLICA, 3);
       respond(socket, readRequest(socket), 11);
       assertEquals((short) 11, await(next));
     }
@@ -129,14 +132,14 @@ class InterBrokerClientTest {
   }
 
   /** Responds to ApiVersions with that one API. */
-  private static void offerStopReplica(Socket socket, int maxVersion) throws IOException {
+  private static void offer(Socket socket, ApiKey api, int maxVersion) throws IOException {
     ByteBuffer frame =
         ByteBuffer.allocate(20)
             .putInt(16)
             .putInt(readRequest(socket, ApiKey.API_VERSIONS))
             .putShort((short) 0)
             .putInt(1);
-    frame.putShort(ApiKey.STOP_REPLICA.id()).putShort((short) 0).putShort((short) maxVersion);
+    frame.putShort(api.id()).putShort((short) 0).putShort((short) maxVersion);
     socket.getOutputStream().write(frame.array());
   }
 
@@ -156,18 +159,19 @@ class InterBrokerClientTest {
   }
 
   /**
-   * The client must reconnect before its SASL session expires. Otherwise the other broker would
+   * The client must log in again before its SASL session expires. Otherwise the other broker would
    * close the connection at the next request, and the outcome of that request would be unknown.
    */
-  @Test
-  void reconnectsBeforeSaslSessionExpires() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void renewsItsSaslSessionAfterTheRequestsInFlightOrElseReconnects(boolean accepted)
+      throws Exception {
     client.close();
     NettyTransport secured =
         transport.withSecurity(
             new ClientSecurityInitializer(
                 null,
                 new PasswordSaslClientLogin("PLAIN", "kafka", "", "broker", "secret"),
-                1,
                 Codecs.interpreted()));
     client = newClient(secured, peer.getLocalPort(), 60_000);
     CompletableFuture<Boolean> disconnected = new CompletableFuture<>();
@@ -175,21 +179,29 @@ class InterBrokerClientTest {
 
     CompletableFuture<Short> first = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
-      acceptLogin(socket);
+      offer(socket, ApiKey.SASL_AUTHENTICATE, 1);
+      answerLogin(socket, ErrorCode.NONE, 1);
       int firstCorrelationId = readRequest(socket);
-      // Wait for the SASL session timer to fire, by scheduling a later task on the same event loop.
-      secured.eventLoops().next().schedule(() -> {}, 1, TimeUnit.MILLISECONDS).get();
       CompletableFuture<Short> second = sendStopReplica(2);
+      CompletableFuture<Short> third = sendStopReplica(3);
+      secured.eventLoops().submit(() -> {}).get();
+      assertEquals(0, socket.getInputStream().available());
       respond(socket, firstCorrelationId, 11);
       assertEquals((short) 11, await(first));
-      assertEquals(-1, socket.getInputStream().read());
-      try (Socket next = peer.accept()) {
-        acceptLogin(next);
+
+      answerLogin(socket, accepted ? ErrorCode.NONE : ErrorCode.SASL_AUTHENTICATION_FAILED, 1);
+      try (Socket next = accepted ? socket : peer.accept()) {
+        if (!accepted) {
+          offer(next, ApiKey.SASL_AUTHENTICATE, 1);
+          answerLogin(next, ErrorCode.NONE, 0);
+        }
         respond(next, readRequest(next), 77);
+        respond(next, readRequest(next), 78);
         assertEquals((short) 77, await(second));
+        assertEquals((short) 78, await(third));
+        assertEquals(!accepted, disconnected.isDone());
       }
     }
-    assertTrue(disconnected.get(10, TimeUnit.SECONDS));
   }
 
   @Test
@@ -212,10 +224,11 @@ class InterBrokerClientTest {
     client.close();
     NettyTransport secured =
         transport.withSecurity(
-            new ClientSecurityInitializer(null, blockingLogin, 0, Codecs.interpreted()));
+            new ClientSecurityInitializer(null, blockingLogin, Codecs.interpreted()));
     client = newClient(secured, peer.getLocalPort(), 60_000);
     CompletableFuture<Short> response = sendStopReplica(1);
     try (Socket socket = peer.accept()) {
+      offer(socket, ApiKey.SASL_AUTHENTICATE, 0);
       acceptHandshake(socket);
       assertTrue(loginStarted.get(10, TimeUnit.SECONDS));
       boolean eventLoopResponsive =
@@ -236,16 +249,17 @@ class InterBrokerClientTest {
     out.writeInt(0); // The response lists no SASL mechanisms.
   }
 
-  /** Accepts a SASL login with any credentials. */
-  private static void acceptLogin(Socket socket) throws IOException {
+  private static void answerLogin(Socket socket, ErrorCode error, long sessionMs)
+      throws IOException {
     acceptHandshake(socket);
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());
     int correlationId = readRequest(socket, ApiKey.SASL_AUTHENTICATE);
-    out.writeInt(12);
+    out.writeInt(20);
     out.writeInt(correlationId);
-    out.writeShort(0);
+    out.writeShort(error.code());
     out.writeShort(-1); // A length of -1 encodes a null error message.
     out.writeInt(0); // The response carries an empty SASL token.
+    out.writeLong(sessionMs);
     out.flush();
   }
 

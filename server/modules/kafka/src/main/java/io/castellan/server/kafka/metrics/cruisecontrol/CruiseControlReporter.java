@@ -76,10 +76,7 @@ public final class CruiseControlReporter implements AutoCloseable {
       transport =
           eventLoops.withSecurity(
               new ClientSecurityInitializer(
-                  openTls(security),
-                  KafkaClientSaslLoginFactory.createLazily(security),
-                  0,
-                  codecs));
+                  openTls(security), KafkaClientSaslLoginFactory.createLazily(security), codecs));
     } catch (IOException | ConfigException e) {
       throw CruiseControlSettings.inClientKeys(e);
     }

@@ -127,14 +127,13 @@ public final class ListenerSecurityFactory {
             : TlsContext.openForPeers(security.tls(), /* endpoint= */ null);
     ListenerSecurity.Sasl sasl = security.sasl();
     if (sasl == null) {
-      return new ClientSecurityInitializer(tls, null, 0, codecs);
+      return new ClientSecurityInitializer(tls, null, codecs);
     }
     SaslClientLogin login = login(config, listener, sasl);
     if (login != null && logInNow) {
       login.logIn();
     }
-    return new ClientSecurityInitializer(
-        tls, login, sasl.maxSessionMs().getOrDefault(sasl.ofBrokers(), 0L), codecs);
+    return new ClientSecurityInitializer(tls, login, codecs);
   }
 
   private static @Nullable SaslClientLogin login(
