@@ -79,9 +79,9 @@ class BackupAccidentsTest {
     return new Command("backup", "verify --from " + store);
   }
 
-  private Path firstIn(String directory) throws IOException {
+  private Path lastIn(String directory) throws IOException {
     try (var files = Files.list(store.resolve(directory))) {
-      return store.relativize(files.sorted().findFirst().orElseThrow());
+      return store.relativize(files.max(Path::compareTo).orElseThrow());
     }
   }
 
@@ -172,7 +172,8 @@ class BackupAccidentsTest {
     backup("--topic damaged").expect(0);
     cluster.write("damaged", "b");
     backup("--topic damaged").expect(0);
-    for (Path object : List.of(firstIn("data/000000002"), firstIn("manifests"))) {
+    Files.delete(store.resolve(lastIn("index")));
+    for (Path object : List.of(lastIn("data/000000002"), lastIn("index"))) {
       byte[] intact = Files.readAllBytes(store.resolve(object));
       byte[] flipped = intact.clone();
       flipped[7] ^= 1; // A base offset, which the batch's own checksum leaves out.
@@ -182,13 +183,13 @@ class BackupAccidentsTest {
         restore("--as repaired").expect(1, object.toString());
       }
       Files.delete(store.resolve(object));
-      verify().expect(1, object.toString());
+      verify().expect(1, object.toString().replaceFirst("\\..*", ""), "is missing");
       Files.write(store.resolve(object), intact);
     }
     assertThrows(ExecutionException.class, () -> cluster.write("repaired", "x"));
     String leftover = "data/000000002/" + UUID.randomUUID();
     Files.createFile(store.resolve(leftover));
-    verify().expect(0, "can be deleted:\n  " + leftover + "\nVerified", "Nothing is damaged");
+    verify().expect(0, "No backup here needs 1 data object", "Nothing is damaged");
     restore("--as repaired").expect(0);
     assertEquals("0a 1b", cluster.read("repaired"));
   }

@@ -23,10 +23,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +46,7 @@ public final class DirectoryStore implements ObjectStore {
   private static final int CREATE_ATTEMPTS = 20;
 
   private final Path root;
+  private final boolean isPrivate;
 
   /** The device and inode that the root had when it was last available. */
   private volatile @Nullable Object rootIdentity;
@@ -59,7 +63,26 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   public DirectoryStore(Path root) {
+    this(root, false);
+  }
+
+  private DirectoryStore(Path root, boolean isPrivate) {
     this.root = root.toAbsolutePath();
+    this.isPrivate = isPrivate;
+  }
+
+  /** Returns a store whose new files and directories only their owner may use. */
+  public static DirectoryStore ownerOnly(Path root) {
+    return new DirectoryStore(
+        root, root.getFileSystem().supportedFileAttributeViews().contains("posix"));
+  }
+
+  private FileAttribute<?>[] mode(String ifPrivate) {
+    return isPrivate
+        ? new FileAttribute<?>[] {
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(ifPrivate))
+        }
+        : new FileAttribute<?>[0];
   }
 
   @Override
@@ -129,7 +152,7 @@ public final class DirectoryStore implements ObjectStore {
     for (int attempt = 1; ; attempt++) {
       try {
         createDirectory(parent(file));
-        return FileChannel.open(file, CREATE_NEW, WRITE);
+        return FileChannel.open(file, Set.of(CREATE_NEW, WRITE), mode("rw-------"));
       } catch (NoSuchFileException e) {
         if (attempt == CREATE_ATTEMPTS) {
           throw e;
@@ -142,7 +165,7 @@ public final class DirectoryStore implements ObjectStore {
     if (!directory.equals(root) && !Files.isDirectory(directory)) {
       createDirectory(parent(directory));
       try {
-        Files.createDirectory(directory);
+        Files.createDirectory(directory, mode("rwx------"));
       } catch (FileAlreadyExistsException raced) {
         // If it is not a directory, creating its child says so.
       }

@@ -1,6 +1,7 @@
 package io.castellan.server.copy;
 
 import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.copy.CopyCursor.State;
@@ -75,6 +76,13 @@ public final class Copier {
   public void assign(Collection<PartitionId> ids) {
     cursors.keySet().retainAll(new HashSet<>(ids));
     ids.forEach(id -> cursors.computeIfAbsent(id, CopyCursor::new));
+    reopenAtMs = now();
+  }
+
+  /** Reads no more of a partition. */
+  public void endEarly(PartitionId id) {
+    CopyCursor cursor = requireNonNull(cursors.get(id));
+    cursor.limit = Math.min(cursor.limit, cursor.written);
   }
 
   /** Thread-safe. */
@@ -125,7 +133,8 @@ public final class Copier {
 
   /** Does the next piece of work, or waits briefly for one. */
   public void step() throws IOException, InterruptedException {
-    if (now() >= reopenAtMs) {
+    boolean reopens = now() >= reopenAtMs;
+    if (reopens) {
       reopen();
       reopenAtMs = now() + REOPEN_MS;
     }
@@ -139,10 +148,10 @@ public final class Copier {
         }
       }
     }
-    if (wanted.isEmpty()) {
-      awaitAny(writes.stream().map(Write::failures), PAUSE_MS);
-    } else {
+    if (!wanted.isEmpty()) {
       write(source.read(wanted, this::fail));
+    } else if (!reopens) {
+      awaitAny(writes.stream().map(Write::failures), PAUSE_MS);
     }
     writes.removeIf(this::settle);
     if (now() - reportedAtMs >= REPORT_MS) {

@@ -52,6 +52,11 @@ public final class CopyCursor {
     return copied;
   }
 
+  /** Returns the offset at which the copy is complete. */
+  public long limit() {
+    return limit;
+  }
+
   public long sourceStart() {
     return sourceStart;
   }

@@ -1,22 +1,14 @@
 package io.castellan.server.copy.backup;
 
-import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
-import io.netty.buffer.ByteBuf;
 import java.io.IOException;
-import java.util.Comparator;
-import java.util.LinkedHashSet;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** The commands {@code castellan backup list} and {@code verify}. */
 @Command(
@@ -24,20 +16,11 @@ import picocli.CommandLine.Option;
         "Lists the backups, the newest first. verify also reads all their objects, and checks every checksum.",
     footer = CopyContext.EXIT_CODES)
 final class BackupInspector implements CopyContext.Action {
-  @Option(
-      names = {"--from", "--to"},
-      required = true,
-      paramLabel = StoreOptions.LOCATION,
-      description = "Where the backups are")
-  String location = "";
-
-  @Mixin StoreOptions store;
+  @Mixin LocationOptions location;
   private final boolean verifies;
-  private final Set<String> damage = new LinkedHashSet<>();
-  private long verifiedBytes;
 
-  BackupInspector(StoreOptions store, boolean verifies) {
-    this.store = store;
+  BackupInspector(LocationOptions location, boolean verifies) {
+    this.location = location;
     this.verifies = verifies;
   }
 
@@ -57,63 +40,37 @@ final class BackupInspector implements CopyContext.Action {
   @Override
   public boolean run(CopyContext context) throws IOException {
     CopyReport report = context.report();
-    BackupStore backups = store.open(location, context);
-    Set<String> unused = new TreeSet<>(verifies ? backups.dataKeys() : List.of());
-    Set<String> keys = new LinkedHashSet<>(backups.manifests());
+    BackupStore backups = location.open(context);
+    List<String> damage = new ArrayList<>();
+    List<String> readable = new ArrayList<>();
     boolean hasBackup = false;
-    for (String key : keys) {
-      try {
-        BackupManifest manifest = backups.manifest(key);
+    for (String key : backups.manifests()) {
+      BackupManifest manifest = backups.manifest(key, damage::add);
+      if (manifest != null) {
+        readable.add(key);
         if (manifest.finished()) {
           hasBackup = true;
-          report.line(describe(manifest));
-          manifest.problems().forEach(problem -> report.line("  " + problem));
+          print(manifest, report);
         }
-        if (manifest.parent() != null && !keys.contains(manifest.parent())) {
-          damage.add(
-              manifest.parent() + " is missing from " + backups + ", and " + key + " continues it");
-        }
-        if (verifies) {
-          verify(backups, manifest);
-          manifest.blobs().forEach(blob -> unused.remove(blob.key()));
-        }
-      } catch (IOException e) {
-        damage.add(String.valueOf(e.getMessage()));
       }
     }
-    damage.forEach(report::line);
-    if (damage.isEmpty() && !unused.isEmpty()) {
-      report.line(
-          "No manifest here refers to these objects. Keep them if a backup is running, or if one is missing from the list above. Otherwise they can be deleted:");
-      unused.forEach(key -> report.line("  " + key));
+    if (hasBackup && verifies) {
+      return new BackupVerifier(backups, report).verify(readable, damage);
     }
+    damage.forEach(report::line);
     if (!hasBackup) {
       throw new IOException(backups + " has no finished backup");
-    }
-    if (verifies) {
-      report.line(
-          "Verified "
-              + bytes(verifiedBytes)
-              + ". "
-              + (damage.isEmpty()
-                  ? "Nothing is damaged."
-                  : "Damaged or missing: " + count(damage.size(), "object") + "."));
     }
     return damage.isEmpty();
   }
 
-  private void verify(BackupStore backups, BackupManifest manifest) {
-    for (List<Blob> blobs :
-        manifest
-            .blobs()
-            .sorted(Comparator.comparingInt(Blob::position))
-            .collect(Collectors.groupingBy(Blob::key))
-            .values()) {
-      try {
-        verifiedBytes += backups.read(blobs).stream().mapToLong(ByteBuf::readableBytes).sum();
-      } catch (IOException e) {
-        damage.add(String.valueOf(e.getMessage()));
-      }
+  private static void print(BackupManifest manifest, CopyReport report) {
+    report.line(describe(manifest));
+    int carried = manifest.topics().size() - manifest.readTopics().size();
+    if (carried > 0) {
+      report.line("  It has " + count(carried, "topic") + " only as an earlier backup did.");
     }
+    manifest.differences().forEach(each -> report.line("  " + each));
+    manifest.accepted().forEach(each -> report.line("  Accepted: " + each));
   }
 }

@@ -1,66 +1,111 @@
 package io.castellan.server.copy.backup;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.time;
+import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.copy.core.CopyTail;
+import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.PartitionId;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
- * The state of a backup, and the records that it adds to its parent's. It is stored as JSON, so the
- * components' names must not change. Readers skip those that they do not know.
+ * One backup. It is stored as JSON, so the components' names must not change. Readers skip those
+ * that they do not know.
  *
- * @param parent the key of the manifest that this one continues
  * @param timeMs when the backup started
- * @param finished false for a checkpoint, from which an interrupted backup resumes
- * @param problems what a finished backup lacks
+ * @param finished false only for a checkpoint of format 1
+ * @param indexes the ids of those that list its records, in the order of their offsets
+ * @param differences what makes it incomplete
+ * @param accepted the differences that the operator accepted, such as gaps
+ * @param retired the topics that were deleted or forgotten, so that no new backup of them is due
+ * @param endedRuns the markers of the earlier runs that it makes needless
  */
 record BackupManifest(
     int format,
     int number,
-    @Nullable String parent,
     long timeMs,
     boolean finished,
     String clusterId,
     Map<String, StoredTopic> topics,
-    List<Extent> extents,
+    List<String> indexes,
     BackupExtras extras,
-    List<String> problems) {
-  static final int FORMAT = 1;
+    List<Difference> differences,
+    List<Difference> accepted,
+    Set<String> retired,
+    Set<String> endedRuns) {
+  static final int FORMAT = 2;
 
-  /** A range of an object, with its CRC-32C. */
+  /** A range of an object, with the CRC-32C of the stored bytes. */
   record Blob(String key, int position, int length, int crc) {}
 
-  /** The batches of a partition from one offset up to another. */
-  record Extent(String topic, int partition, long from, long to, long maxTimestamp, Blob blob) {
-    PartitionId id() {
-      return new PartitionId(topic, partition);
-    }
+  /**
+   * How a generation began.
+   *
+   * @param exactFrom the offset by which every record that compaction had removed is superseded
+   * @param verified whether it is known to have missed no tombstone
+   */
+  record Base(long generation, long timeMs, long bytes, long exactFrom, boolean verified) {
+    static final long NEVER_EXACT = Long.MAX_VALUE;
   }
 
   /** A partition's offsets at the time of the backup; see {@link CopyTail}. */
-  record StoredLog(long start, long end, long fingerprint) {
-    static final StoredLog EMPTY = new StoredLog(0, 0, CopyTail.UNKNOWN);
+  record StoredLog(long start, long end, long fingerprint, Base base) {
+    static final StoredLog EMPTY =
+        new StoredLog(0, 0, CopyTail.UNKNOWN, new Base(0, 0, 0, 0, true));
+
+    StoredLog between(long from, long to) {
+      return new StoredLog(from, to, fingerprint, base);
+    }
   }
 
   /**
    * A topic.
    *
-   * @param since the number of its first manifest. Earlier extents of that name are another topic's
+   * @param since the number of its first backup. An earlier topic of that name is another one
+   * @param timeMs that of the last backup that read it
+   * @param carried whether this backup only took it over, because it was gone or not chosen
    * @param logs by partition, without those that have never been read
    */
-  record StoredTopic(TopicSpec spec, int since, Map<Integer, StoredLog> logs) {
+  record StoredTopic(
+      TopicSpec spec, int since, long timeMs, boolean carried, Map<Integer, StoredLog> logs) {
     StoredLog log(int partition) {
       return logs.getOrDefault(partition, StoredLog.EMPTY);
     }
   }
 
-  Stream<Blob> blobs() {
-    return Stream.concat(extents.stream().map(Extent::blob), extras.blobs());
+  static Map<PartitionId, StoredLog> logsOf(Map<String, StoredTopic> topics) {
+    Map<PartitionId, StoredLog> logs = new HashMap<>();
+    topics.forEach(
+        (name, topic) ->
+            topic.logs.forEach((index, log) -> logs.put(new PartitionId(name, index), log)));
+    return logs;
+  }
+
+  List<String> problems() {
+    return differences.stream().map(Difference::text).toList();
+  }
+
+  /** Returns the topics that this backup read. */
+  Set<String> readTopics() {
+    Set<String> names = new HashSet<>(topics.keySet());
+    names.removeIf(name -> !finished || requireNonNull(topics.get(name)).carried);
+    return names;
+  }
+
+  /** Returns the topics of which this was a good backup when it was taken. */
+  Set<String> goodTopics() {
+    Set<String> lacking = accepted.stream().map(Difference::name).collect(Collectors.toSet());
+    Set<String> names = readTopics();
+    names.removeIf(
+        name -> !differences.isEmpty() || lacking.contains(Kind.RECORDS.of(name, "").name()));
+    return names;
   }
 
   String title() {

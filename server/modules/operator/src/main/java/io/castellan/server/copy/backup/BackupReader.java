@@ -2,57 +2,59 @@ package io.castellan.server.copy.backup;
 
 import static java.util.Objects.requireNonNull;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.copy.BatchSource;
 import io.castellan.server.copy.PartitionFailures;
-import io.castellan.server.copy.backup.BackupManifest.Extent;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
-import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
+import io.castellan.server.copy.backup.BackupIndex.Extent;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.ChunkBuilder;
 import io.castellan.server.copy.core.CopyTail;
+import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.OffsetRange;
 import io.castellan.server.copy.core.SourceLog;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads chosen topics of a backup, under their names in the target. It goes through the objects in
  * the order in which they were written, and through them again for the partitions that were not
- * ready. Only one manifest's extents are in memory.
+ * ready.
+ *
+ * <p>A partition stops at damage, and the others go on. So a restore can resume once the object has
+ * been put back, and no repeated restore hides the loss. With {@link #skipLosses} it goes on too.
  */
 final class BackupReader implements BatchSource {
   private final BackupStore store;
-  private final BackupManifest backup;
+  private final String key;
 
   /** From the name in the backup to that in the target. */
   private final Map<String, String> names;
 
-  private final Map<PartitionId, OffsetRange> ranges = new HashMap<>();
-
-  /** The manifests that have wanted records, the oldest first. */
-  private final List<String> chain = new ArrayList<>();
-
+  private final RecordSelection selection;
+  private final Map<PartitionId, RecordSelection.Part> parts = new HashMap<>();
+  private final List<String> indexes;
   private final Deque<List<Extent>> objects = new ArrayDeque<>();
   private final Set<PartitionId> begun = new HashSet<>();
-  private int nextManifest;
+  private Predicate<Difference> skips = loss -> false;
+  private BackupStore.@Nullable OpenIndex index;
+  private int nextIndex;
 
   /**
-   * Finds the records to restore.
+   * Finds the records to restore, and changes nothing.
    *
    * @param untilMs each partition ends before its first record that is later, and starts where the
    *     last backup before that time does
@@ -61,179 +63,196 @@ final class BackupReader implements BatchSource {
       BackupStore store, String key, BackupManifest backup, Map<String, String> names, long untilMs)
       throws IOException {
     this.store = store;
-    this.backup = backup;
+    this.key = key;
     this.names = names;
-    BackupManifest before = backup;
-    while (before != null && (before.timeMs() > untilMs || !before.finished())) {
-      before = before.parent() == null ? null : store.manifest(before.parent());
-    }
-    for (var name : names.entrySet()) {
-      StoredTopic topic = requireNonNull(backup.topics().get(name.getKey()));
-      StoredTopic earlier = before == null ? null : before.topics().get(name.getKey());
-      for (int index = 0; index < topic.spec().partitions(); index++) {
-        StoredLog log = topic.log(index);
-        StoredLog first =
-            earlier == null || earlier.since() != topic.since()
-                ? log
-                : earlier.logs().getOrDefault(index, log);
-        ranges.put(
-            new PartitionId(name.getValue(), index), new OffsetRange(first.start(), log.end()));
-      }
-    }
-    findChain(key);
-    if (untilMs < Long.MAX_VALUE) {
-      cut(untilMs);
-    }
+    selection = new RecordSelection(store, backup, names.keySet(), untilMs);
+    selection.parts().forEach((id, part) -> parts.put(inTarget(id), part));
+    indexes = selection.indexes();
   }
 
-  /** Goes back until every range is covered, so older manifests may be damaged. */
-  private void findChain(String newest) throws IOException {
-    Map<PartitionId, OffsetRange> uncovered = new HashMap<>(ranges);
-    uncovered.values().removeIf(range -> range.from() == range.to());
-    for (String key = newest; !uncovered.isEmpty(); ) {
-      if (key == null) {
-        throw new IOException(
-            backup.title() + " lacks the start of " + uncovered.keySet().iterator().next());
-      }
-      BackupManifest manifest = store.manifest(key);
-      List<Extent> extents = wanted(manifest);
-      extents.forEach(
-          extent ->
-              uncovered.computeIfPresent(
-                  extent.id(), (id, range) -> extent.from() <= range.from() ? null : range));
-      if (!extents.isEmpty()) {
-        chain.add(key);
-      }
-      key = manifest.parent();
-    }
-    Collections.reverse(chain);
+  /** Returns each partition's range, cut and timestamps, by its name in the target. */
+  Map<PartitionId, RecordSelection.Part> parts() {
+    return parts;
   }
 
-  private List<Extent> wanted(BackupManifest manifest) {
-    return manifest.extents().stream()
-        .filter(
-            extent ->
-                names.containsKey(extent.topic())
-                    && manifest.number()
-                        >= requireNonNull(backup.topics().get(extent.topic())).since())
-        .map(
-            extent ->
-                new Extent(
-                    requireNonNull(names.get(extent.topic())),
-                    extent.partition(),
-                    extent.from(),
-                    extent.to(),
-                    extent.maxTimestamp(),
-                    extent.blob()))
-        .filter(
-            extent ->
-                extent.to() > rangeOf(extent.id()).from()
-                    && extent.from() < rangeOf(extent.id()).to())
-        .toList();
+  /**
+   * Returns what the records lack: gaps, damage, and states that a partition may never have had.
+   * Topics have their names in the backup. Reading may find further damage.
+   */
+  List<Difference> differences() {
+    return selection.differences();
   }
 
-  private OffsetRange rangeOf(PartitionId id) {
-    return requireNonNull(ranges.get(id));
+  /** Leaves out the offsets of these losses, and goes on behind them. */
+  void skipLosses(Predicate<Difference> accepted) {
+    skips = accepted;
   }
 
-  private void cut(long untilMs) throws IOException {
-    for (String key : chain) {
-      for (Extent extent : wanted(store.manifest(key))) {
-        OffsetRange range = rangeOf(extent.id());
-        if (extent.maxTimestamp() > untilMs && extent.from() < range.to()) {
-          try {
-            long later = ChunkBuilder.firstAfter(store.read(extent.blob()), range.from(), untilMs);
-            ranges.put(extent.id(), later < 0 ? range : new OffsetRange(range.from(), later));
-          } catch (InvalidRecordException e) {
-            throw invalid(extent, e);
-          }
-        }
-      }
-    }
+  private PartitionId inTarget(PartitionId id) {
+    return new PartitionId(requireNonNull(names.get(id.topic())), id.partition());
+  }
+
+  private RecordSelection.Part part(PartitionId id) {
+    return requireNonNull(parts.get(id));
   }
 
   @Override
   public Map<PartitionId, SourceLog> open(
       Map<PartitionId, Long> copyEnds, PartitionFailures failures) throws IOException {
-    Map<PartitionId, Long> fingerprints = new HashMap<>();
-    // An interrupted restore may have used a backup in which the topic had other records.
     Map<PartitionId, Long> resumed = new HashMap<>(copyEnds);
     resumed.entrySet().removeIf(each -> each.getValue() == 0 || begun.contains(each.getKey()));
-    for (String key : resumed.isEmpty() ? List.<String>of() : chain) {
-      for (Extent extent : wanted(store.manifest(key))) {
-        long end = resumed.getOrDefault(extent.id(), -1L);
-        if (extent.from() < end && end <= extent.to()) {
+    Map<PartitionId, Long> fingerprints = resumed.isEmpty() ? Map.of() : fingerprints(resumed);
+    Map<PartitionId, SourceLog> logs = new HashMap<>();
+    for (PartitionId id : copyEnds.keySet()) {
+      OffsetRange range = part(id).range();
+      logs.put(
+          id,
+          new SourceLog(
+              range.from(),
+              range.to(),
+              range.to(),
+              fingerprints.getOrDefault(id, CopyTail.UNKNOWN)));
+    }
+    return logs;
+  }
+
+  /** An interrupted restore may have used a backup in which the topic had other records. */
+  private Map<PartitionId, Long> fingerprints(Map<PartitionId, Long> ends) throws IOException {
+    Map<PartitionId, Long> fingerprints = new HashMap<>();
+    for (String id : indexes) {
+      BackupStore.OpenIndex open = tryIndex(id);
+      for (Extent extent : chosenIn(open).toList()) {
+        PartitionId target = inTarget(extent.id());
+        long last = ends.getOrDefault(target, 0L) - 1;
+        if (part(target).shareOf(extent, last) != null) {
           try {
             fingerprints.put(
-                extent.id(), CopyTail.fingerprintOf(store.read(extent.blob()), end - 1));
+                target,
+                CopyTail.fingerprintOf(
+                    store.read(requireNonNull(open), List.of(extent)).get(0).batches(), last));
           } catch (InvalidRecordException e) {
             throw invalid(extent, e);
           }
         }
       }
     }
-    Map<PartitionId, SourceLog> logs = new HashMap<>();
-    copyEnds
-        .keySet()
-        .forEach(
-            id ->
-                logs.put(
-                    id,
-                    new SourceLog(
-                        rangeOf(id).from(),
-                        rangeOf(id).to(),
-                        rangeOf(id).to(),
-                        fingerprints.getOrDefault(id, CopyTail.UNKNOWN))));
-    return logs;
+    return fingerprints;
+  }
+
+  private BackupStore.@Nullable OpenIndex tryIndex(String id) throws IOException {
+    try {
+      return store.index(id);
+    } catch (DamageException e) {
+      requireBackup();
+      return null; // The selection has its offsets as losses.
+    }
+  }
+
+  private void requireBackup() throws IOException {
+    if (store.list(key).isEmpty()) {
+      throw new IOException(
+          "Backup " + BackupKeys.numberOf(key) + " was pruned while it was being restored");
+    }
+  }
+
+  private Stream<Extent> chosenIn(BackupStore.@Nullable OpenIndex open) {
+    return open == null
+        ? Stream.empty()
+        : open.content().extents().stream()
+            .filter(each -> selection.parts().containsKey(each.id()));
   }
 
   @Override
   public Map<PartitionId, Chunk> read(
       Map<PartitionId, OffsetRange> wanted, PartitionFailures failures) throws IOException {
-    if (objects.isEmpty()) {
-      objects.addAll(
-          wanted(store.manifest(chain.get(nextManifest))).stream()
-              .collect(
-                  Collectors.groupingBy(
-                      extent -> extent.blob().key(), LinkedHashMap::new, Collectors.toList()))
-              .values());
-      nextManifest = (nextManifest + 1) % chain.size();
+    Map<PartitionId, Chunk> gaps = gaps(wanted, failures);
+    if (!gaps.isEmpty() || indexes.isEmpty()) {
+      return gaps;
     }
-    List<Extent> due = new ArrayList<>();
-    while (due.isEmpty() && !objects.isEmpty()) {
+    if (objects.isEmpty()) {
+      enter(indexes.get(nextIndex));
+      nextIndex = (nextIndex + 1) % indexes.size();
+    }
+    // An object stays until nothing in it is due, since a partition may go on behind a loss.
+    for (; !objects.isEmpty(); objects.remove()) {
+      Map<Extent, OffsetRange> due = new LinkedHashMap<>();
       Map<PartitionId, Long> reached = new HashMap<>();
-      for (Extent extent : objects.remove()) {
-        OffsetRange range = wanted.get(extent.id());
-        long next = range == null ? -1 : reached.getOrDefault(extent.id(), range.from());
-        if (extent.from() <= next && next < extent.to()) {
-          due.add(extent);
-          reached.put(extent.id(), extent.to());
+      for (Extent extent : objects.element()) {
+        PartitionId id = inTarget(extent.id());
+        OffsetRange range = wanted.get(id);
+        long next = range == null ? -1 : reached.getOrDefault(id, range.from());
+        OffsetRange share = part(id).shareOf(extent, next);
+        if (share != null && part(id).lossAt(next) == null) {
+          due.put(extent, share);
+          reached.put(id, share.to());
+        }
+      }
+      if (!due.isEmpty()) {
+        return load(requireNonNull(index), due);
+      }
+    }
+    return Map.of();
+  }
+
+  private void enter(String id) throws IOException {
+    index = tryIndex(id);
+    objects.clear();
+    objects.addAll(BackupIndex.byObject(chosenIn(index)));
+  }
+
+  private Map<PartitionId, Chunk> gaps(
+      Map<PartitionId, OffsetRange> wanted, PartitionFailures failures) {
+    Map<PartitionId, Chunk> gaps = new HashMap<>();
+    wanted.forEach(
+        (id, range) -> {
+          OffsetRange gap = part(id).gap();
+          ExtentScan.Loss loss = part(id).lossAt(range.from());
+          if (gap != null && gap.from() <= range.from() && range.from() < gap.to()) {
+            gaps.put(id, ChunkBuilder.gap(range.from(), gap.to()));
+          } else if (loss != null && skips.test(loss.difference())) {
+            gaps.put(id, ChunkBuilder.gap(range.from(), loss.to()));
+          } else if (loss != null) {
+            begun.add(id);
+            failures.onFailure(
+                id, new ClusterException(ErrorCode.INVALID_RECORD, loss.difference().text()));
+          }
+        });
+    return gaps;
+  }
+
+  private Map<PartitionId, Chunk> load(BackupStore.OpenIndex open, Map<Extent, OffsetRange> due)
+      throws IOException {
+    List<BackupStore.Loaded> contents = store.read(open, List.copyOf(due.keySet()));
+    if (contents.stream().anyMatch(each -> each.damage() != null)) {
+      requireBackup();
+      if (store.isOutdated(open)) {
+        enter(open.version().id());
+        return Map.of();
+      }
+      store.noteDamage(contents.get(0).extent().blob().key());
+    }
+    Map<PartitionId, List<Chunk>> pieces = new HashMap<>();
+    Set<PartitionId> damaged = new HashSet<>();
+    for (BackupStore.Loaded each : contents) {
+      PartitionId id = inTarget(each.extent().id());
+      OffsetRange share = requireNonNull(due.get(each.extent()));
+      if (each.damage() != null) {
+        damaged.add(id);
+        part(id)
+            .lose(new ExtentScan.Loss(each.extent().id(), share.from(), share.to(), each.damage()));
+      } else if (!damaged.contains(id)) {
+        try {
+          pieces
+              .computeIfAbsent(id, any -> new ArrayList<>())
+              .add(ChunkBuilder.build(each.batches(), List.of(), share));
+        } catch (InvalidRecordException e) {
+          throw invalid(each.extent(), e);
         }
       }
     }
-    return due.isEmpty() ? Map.of() : load(due, wanted);
-  }
-
-  private Map<PartitionId, Chunk> load(List<Extent> due, Map<PartitionId, OffsetRange> wanted)
-      throws IOException {
-    Iterator<ByteBuf> contents = store.read(due.stream().map(Extent::blob).toList()).iterator();
-    Map<PartitionId, List<ByteBuf>> parts = new HashMap<>();
-    due.forEach(
-        extent -> parts.computeIfAbsent(extent.id(), id -> new ArrayList<>()).add(contents.next()));
+    begun.addAll(pieces.keySet());
     Map<PartitionId, Chunk> chunks = new HashMap<>();
-    for (var each : parts.entrySet()) {
-      try {
-        chunks.put(
-            each.getKey(),
-            ChunkBuilder.build(
-                Unpooled.copiedBuffer(each.getValue().toArray(ByteBuf[]::new)),
-                List.of(),
-                requireNonNull(wanted.get(each.getKey()))));
-      } catch (InvalidRecordException e) {
-        throw invalid(due.get(0), e);
-      }
-    }
-    begun.addAll(chunks.keySet());
+    pieces.forEach((id, adjacent) -> chunks.put(id, Chunk.join(adjacent)));
     return chunks;
   }
 

@@ -1,147 +1,366 @@
 package io.castellan.server.copy.backup;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
+import static io.castellan.server.text.NumberAndTimeFormatter.list;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.server.copy.backup.BackupIndex.Extent;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
-import io.castellan.server.json.JsonMappers;
+import io.castellan.server.objectstore.DataKey;
+import io.castellan.server.objectstore.MissingObjectException;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.UploadThrottle;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.UUID;
-import java.util.regex.Pattern;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
-/**
- * The objects of a series of backups: {@code manifests/NUMBER-CRC.json}, and {@code
- * data/NUMBER/RANDOM} with the blobs. Everything is checked as it is read.
- */
+/** Reads and writes the objects of a location. Everything is checked as it is read. */
 final class BackupStore {
-  /** Small blobs share an object of about this size, because a store charges for each request. */
+  /** Small extents share an object of about this size, because a store charges for each request. */
   static final int OBJECT_BYTES = 16 << 20;
 
-  private static final int MAX_MANIFEST_BYTES = 256 << 20;
-  private static final Pattern DATA = Pattern.compile("data/\\d{9}/[0-9a-f-]{36}");
-  private static final Pattern MANIFEST = Pattern.compile("manifests/\\d{9}-[0-9a-f]{8}\\.json");
+  private static final int MAX_METADATA_BYTES = 256 << 20;
+  private static final int CACHED_EXTENTS = 100_000;
+
+  /** One version of an index, with the key of its extents. */
+  record OpenIndex(String key, BackupIndex content, @Nullable DataKey dataKey) {
+    BackupKeys.Version version() {
+      return requireNonNull(BackupKeys.versionOf(key));
+    }
+  }
+
+  /** An extent's batches, or why they are lost. */
+  record Loaded(Extent extent, ByteBuf batches, @Nullable String damage) {}
 
   private final ObjectStore store;
   private final String prefix;
+  private final BackupCodec codec;
+  private final Map<String, OpenIndex> cache = new HashMap<>();
+  private int cachedExtents;
 
-  BackupStore(ObjectStore store, String prefix) {
+  /** By id, the key of each index's highest version. */
+  private @Nullable NavigableMap<String, String> indexKeys;
+
+  BackupStore(ObjectStore store, String prefix, BackupCodec codec) {
     this.store = store;
     this.prefix = prefix;
+    this.codec = codec;
+  }
+
+  /** Returns sorted keys. An object and its copy count as one. */
+  List<String> list(String directory) throws IOException {
+    return own(store.list(prefix + directory))
+        .map(key -> key.replace(BackupKeys.COPY, ""))
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  private Stream<String> own(List<String> keys) {
+    return keys.stream().map(key -> key.substring(prefix.length())).filter(BackupKeys::isOwn);
   }
 
   /** Returns the keys of the manifests, the newest first. */
   List<String> manifests() throws IOException {
-    return store.list(prefix + "manifests/").stream()
-        .map(key -> key.substring(prefix.length()))
-        .filter(MANIFEST.asMatchPredicate())
-        .sorted(Comparator.reverseOrder())
-        .toList();
-  }
-
-  List<String> dataKeys() throws IOException {
-    return store.list(prefix + "data/").stream()
-        .map(key -> key.substring(prefix.length()))
-        .filter(DATA.asMatchPredicate())
-        .toList();
+    return list(BackupKeys.MANIFESTS).stream().sorted(Comparator.reverseOrder()).toList();
   }
 
   static int numberOf(String manifestKey) {
-    return Integer.parseInt(
-        manifestKey.substring(manifestKey.indexOf('/') + 1, manifestKey.indexOf('-')));
+    return BackupKeys.numberOf(manifestKey);
   }
 
-  private static String manifestKey(int number, byte[] json) {
-    return String.format(
-        Locale.ROOT, "manifests/%09d-%08x.json", number, crc(Unpooled.wrappedBuffer(json)));
-  }
-
-  static String newDataKey(int number) {
-    return String.format(Locale.ROOT, "data/%09d/%s", number, UUID.randomUUID());
-  }
-
+  /** Throws a {@link DamageException} if both its copies are lost. */
   BackupManifest manifest(String key) throws IOException {
-    byte[] json = store.get(prefix + key, MAX_MANIFEST_BYTES);
-    if (!key.equals(manifestKey(numberOf(key), json))) {
-      throw damaged(key);
+    BackupCodec.Opened opened = open(key);
+    if (opened.format() != LegacyManifest.FORMAT) {
+      return opened.as(BackupManifest.class);
     }
-    int format = parse(json, Header.class).format;
-    if (format != BackupManifest.FORMAT) {
-      throw new IOException(
-          prefix
-              + key
-              + " in "
-              + store
-              + " has format "
-              + format
-              + ", which needs a later release of Castellan");
-    }
-    return parse(json, BackupManifest.class);
+    List<String> indexes = new ArrayList<>(indexKeys().keySet());
+    indexes.removeIf(id -> !BackupKeys.isLegacy(id) || numberOf(id) >= numberOf(key));
+    indexes.add(requireNonNull(BackupKeys.versionOf(key)).id());
+    return opened.as(LegacyManifest.class).toManifest(indexes);
   }
 
-  private record Header(int format) {}
+  /** Returns null, and gives the cause, if the manifest is lost. */
+  @Nullable BackupManifest manifest(String key, Consumer<String> onDamage) throws IOException {
+    try {
+      return manifest(key);
+    } catch (DamageException e) {
+      onDamage.accept(String.valueOf(e.getMessage()));
+      return null;
+    }
+  }
+
+  /** Returns, by id, the keys of the indexes as they were last listed. */
+  NavigableMap<String, String> indexKeys() throws IOException {
+    return indexKeys == null ? listIndexes() : indexKeys;
+  }
+
+  NavigableMap<String, String> listIndexes() throws IOException {
+    NavigableMap<String, String> keys = new TreeMap<>();
+    // In this order, because a prune writes the index before it deletes a manifest of format 1.
+    for (String directory : List.of(BackupKeys.MANIFESTS, BackupKeys.INDEXES)) {
+      list(directory).forEach(key -> keys.put(requireNonNull(BackupKeys.versionOf(key)).id(), key));
+    }
+    indexKeys = keys;
+    return keys;
+  }
+
+  /** Returns an index, also if a prune has repacked it since it was listed. */
+  OpenIndex index(String id) throws IOException {
+    try {
+      return index(id, indexKeys());
+    } catch (DamageException e) {
+      return index(id, listIndexes());
+    }
+  }
+
+  /** Returns the version that a listing has. */
+  OpenIndex index(String id, Map<String, String> listing) throws IOException {
+    String key = listing.get(id);
+    if (key == null) {
+      throw new DamageException(missing(BackupKeys.INDEXES + id + ".*"));
+    }
+    OpenIndex index = cache.get(key);
+    if (index == null) {
+      BackupCodec.Opened opened = open(key);
+      BackupIndex content;
+      if (opened.format() == LegacyManifest.FORMAT) {
+        content = opened.as(LegacyManifest.class).toIndex();
+      } else if (key.startsWith(BackupKeys.INDEXES)) {
+        content = opened.as(BackupIndex.class);
+      } else {
+        content = new BackupIndex(List.of(), null); // Release 0.4 ran beside a later one.
+      }
+      index = new OpenIndex(key, content, opened.key());
+      // Nothing is evicted, because each scan would evict what the next one needs first.
+      if (cachedExtents + content.extents().size() <= CACHED_EXTENTS) {
+        cachedExtents += content.extents().size();
+        cache.put(key, index);
+      }
+    }
+    return index;
+  }
+
+  /** Returns whether a prune has replaced or deleted this version. */
+  boolean isOutdated(OpenIndex index) throws IOException {
+    return !index.key.equals(listIndexes().get(index.version().id()));
+  }
+
+  BackupCodec.Opened open(String key) throws IOException {
+    byte[] stored;
+    try {
+      stored = checked(key, "");
+    } catch (IOException first) {
+      try {
+        stored = checked(key, BackupKeys.COPY);
+      } catch (DamageException second) {
+        throw first;
+      }
+    }
+    return codec.open(stored, name(key));
+  }
+
+  private byte[] checked(String key, String copy) throws IOException {
+    try {
+      byte[] stored = store.get(prefix + key + copy, MAX_METADATA_BYTES);
+      if (!key.endsWith(BackupKeys.suffix(crc(stored, 0, stored.length)))) {
+        throw new DamageException(damaged(key + copy));
+      }
+      return stored;
+    } catch (MissingObjectException e) {
+      throw new DamageException(missing(key + copy));
+    }
+  }
+
+  /** Checks both copies of a readable object. A kill can leave it without the second. */
+  void checkCopies(String key, Consumer<String> onDamage) throws IOException {
+    for (String copy : List.of("", BackupKeys.COPY)) {
+      try {
+        checked(key, copy);
+      } catch (DamageException e) {
+        if (copy.isEmpty() || !list(key + copy).isEmpty()) {
+          onDamage.accept(
+              e.getMessage()
+                  + ". Nothing is lost: replace it with a copy of "
+                  + prefix
+                  + key
+                  + (copy.isEmpty() ? BackupKeys.COPY : ""));
+        }
+      }
+    }
+  }
 
   static <T> T parse(byte[] json, Class<T> type) throws IOException {
-    return JsonMappers.DEFAULT
-        .readerFor(type)
-        .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-        .readValue(json);
+    return BackupCodec.reader(type).readValue(json);
   }
 
-  /** Returns the manifest's key. */
-  String put(BackupManifest manifest) throws IOException {
-    byte[] json = JsonMappers.DEFAULT.writeValueAsBytes(manifest);
-    if (json.length > MAX_MANIFEST_BYTES) {
+  /** Stores a manifest, an index or a marker, and returns its key. */
+  String putMetadata(String stem, Object value) throws IOException {
+    byte[] stored = codec.seal(value);
+    if (stored.length > MAX_METADATA_BYTES) {
       throw new IOException(
-          "The manifest would be too large to read. Back up the topics in several parts, with --topic");
+          "The manifest would be too large to read. Back up the topics to several locations, with --topic");
     }
-    String key = manifestKey(manifest.number(), json);
-    put(key, json);
+    String key = stem + BackupKeys.suffix(crc(stored, 0, stored.length));
+    put(key, stored);
+    if (hasCopy(key)) {
+      put(key + BackupKeys.COPY, stored);
+    }
     return key;
+  }
+
+  private static boolean hasCopy(String key) {
+    return key.startsWith(BackupKeys.MANIFESTS) || key.startsWith(BackupKeys.INDEXES);
+  }
+
+  Blob putAttachment(int number, ByteBuf content) throws IOException {
+    String key = BackupKeys.newAttachment(number);
+    byte[] stored = codec.seal(ByteBufUtil.getBytes(content));
+    put(key, stored);
+    return new Blob(key, 0, stored.length, crc(stored, 0, stored.length));
   }
 
   void put(String key, byte[] content) throws IOException {
     store.put(prefix + key, content, UploadThrottle.NONE);
   }
 
-  ByteBuf read(Blob blob) throws IOException {
-    return read(List.of(blob)).get(0);
+  byte[] encrypt(ByteBuf batches) throws IOException {
+    return codec.encrypt(ByteBufUtil.getBytes(batches));
   }
 
-  /** Reads ascending blobs of one object with one request. */
-  List<ByteBuf> read(List<Blob> blobs) throws IOException {
-    Blob first = blobs.get(0);
-    Blob last = blobs.get(blobs.size() - 1);
-    byte[] range = new byte[last.position() + last.length() - first.position()];
-    store.read(prefix + first.key(), first.position(), ByteBuffer.wrap(range));
-    List<ByteBuf> contents = new ArrayList<>();
-    for (Blob blob : blobs) {
-      ByteBuf content =
-          Unpooled.wrappedBuffer(range, blob.position() - first.position(), blob.length());
-      if (crc(content) != blob.crc()) {
-        throw damaged(blob.key());
-      }
-      contents.add(content);
+  void delete(Collection<String> keys) throws IOException {
+    store.delete(
+        keys.stream()
+            .filter(BackupStore::hasCopy)
+            .map(key -> prefix + key + BackupKeys.COPY)
+            .toList());
+    store.delete(keys.stream().map(key -> prefix + key).toList());
+  }
+
+  /** Discards what killed commands have left of the uploads of these keys. */
+  void abortUploads(Predicate<String> keys) throws IOException {
+    for (String key : own(store.listUploads(prefix)).filter(keys).toList()) {
+      store.abortUploads(prefix + key);
     }
-    return contents;
   }
 
-  static int crc(ByteBuf content) {
+  /** Reads an attachment. */
+  ByteBuf read(Blob blob) throws IOException {
+    byte[] stored = range(blob, blob);
+    if (crc(stored, 0, stored.length) != blob.crc()) {
+      throw new DamageException(damaged(blob.key()));
+    }
+    return Unpooled.wrappedBuffer(
+        BackupKeys.isAttachment(blob.key())
+            ? codec.open(stored, name(blob.key())).as(byte[].class)
+            : stored);
+  }
+
+  /** Reads ascending extents of one object, with one request unless it is truncated. */
+  List<Loaded> read(OpenIndex index, List<Extent> extents) throws IOException {
+    Blob first = extents.get(0).blob();
+    List<Loaded> loaded = new ArrayList<>();
+    try {
+      byte[] range = range(first, extents.get(extents.size() - 1).blob());
+      for (Extent extent : extents) {
+        loaded.add(
+            decode(extent, range, extent.blob().position() - first.position(), index.dataKey));
+      }
+    } catch (DamageException e) {
+      for (Extent extent : extents) {
+        boolean isLost =
+            extents.size() == 1
+                || (!loaded.isEmpty()
+                    && Objects.equals(loaded.get(loaded.size() - 1).damage, e.getMessage()));
+        loaded.add(
+            isLost
+                ? new Loaded(extent, Unpooled.EMPTY_BUFFER, e.getMessage())
+                : read(index, List.of(extent)).get(0));
+      }
+    }
+    return loaded;
+  }
+
+  private byte[] range(Blob first, Blob last) throws IOException {
+    byte[] range = new byte[last.position() + last.length() - first.position()];
+    try {
+      store.read(prefix + first.key(), first.position(), ByteBuffer.wrap(range));
+      return range;
+    } catch (MissingObjectException e) {
+      throw new DamageException(missing(first.key()));
+    } catch (EOFException e) {
+      throw new DamageException(name(first.key()) + " is damaged: it is too short");
+    }
+  }
+
+  private Loaded decode(Extent extent, byte[] range, int position, @Nullable DataKey key) {
+    int length = extent.blob().length();
+    try {
+      if (crc(range, position, length) == extent.blob().crc()) {
+        int plain = key == null ? length : key.decrypt(range, position, length);
+        return new Loaded(extent, Unpooled.wrappedBuffer(range, position, plain), null);
+      }
+    } catch (GeneralSecurityException e) {
+      // The authentication tag is a checksum too.
+    }
+    return new Loaded(extent, Unpooled.EMPTY_BUFFER, damaged(extent.blob().key()));
+  }
+
+  /** Makes later commands check an object. Returns false if this user cannot write the note. */
+  boolean noteDamage(String dataKey) {
+    try {
+      put(BackupKeys.DAMAGE + dataKey, dataKey.getBytes(UTF_8));
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Returns the data objects that exist, and have never been found damaged. */
+  Set<String> trustedData() throws IOException {
+    Set<String> keys = new HashSet<>(list(BackupKeys.DATA));
+    list(BackupKeys.DAMAGE)
+        .forEach(note -> keys.remove(note.substring(BackupKeys.DAMAGE.length())));
+    return keys;
+  }
+
+  static int crc(byte[] content, int position, int length) {
     CRC32C crc = new CRC32C();
-    crc.update(content.nioBuffer());
+    crc.update(content, position, length);
     return (int) crc.getValue();
   }
 
-  private IOException damaged(String key) {
-    return new IOException(
-        prefix + key + " in " + store + " is damaged: its checksum does not match");
+  private String damaged(String key) {
+    return name(key) + " is damaged: its checksum does not match";
+  }
+
+  private String missing(String key) {
+    return name(key) + " is missing";
+  }
+
+  private String name(String key) {
+    return prefix + key + " in " + store;
   }
 
   @Override

@@ -3,27 +3,29 @@ package io.castellan.server.copy.backup;
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.copy.Acceptance;
 import io.castellan.server.copy.ClusterSource;
 import io.castellan.server.copy.ClusterTopics;
-import io.castellan.server.copy.Copier;
 import io.castellan.server.copy.CopyContext;
-import io.castellan.server.copy.CopyCursor;
 import io.castellan.server.copy.CopyRate;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.lane.Clock;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -37,9 +39,6 @@ import picocli.CommandLine.Option;
         "Backs up a running cluster's topics, schemas, groups' offsets and ACLs. It copies only the records that the location lacks.",
     footer = CopyContext.EXIT_CODES)
 public final class BackupTool implements CopyContext.Action {
-  private static final String REMEDY =
-      "Add --forget with its name to back it up from its start. The earlier backups keep the old one.";
-
   @Option(
       names = "--to",
       paramLabel = StoreOptions.LOCATION,
@@ -50,6 +49,7 @@ public final class BackupTool implements CopyContext.Action {
   @Mixin ServerOptions servers = new ServerOptions();
   @Mixin TopicChoice topics = new TopicChoice();
   @Mixin CopyRate rate = new CopyRate();
+  @Mixin Acceptance acceptance = new Acceptance();
 
   @Option(
       names = "--skip-gaps",
@@ -65,7 +65,11 @@ public final class BackupTool implements CopyContext.Action {
           "Do not continue these topics of the earlier backups, because they were deleted or recreated")
   List<String> forgotten = new ArrayList<>();
 
-  private final List<String> problems = new ArrayList<>();
+  @Option(
+      names = "--full",
+      arity = "0",
+      description = "Copy all records again, so that these topics need no earlier object")
+  boolean isFull;
 
   private BackupTool(StoreOptions store) {
     this.store = store;
@@ -74,8 +78,10 @@ public final class BackupTool implements CopyContext.Action {
   /** Returns the command with its subcommands, given what opens a store on S3. */
   public static CommandLine command(Function<StoreConfig, ObjectStore> s3) {
     return new CommandLine(new BackupTool(new StoreOptions(s3)))
-        .addSubcommand("list", new BackupInspector(new StoreOptions(s3), false))
-        .addSubcommand("verify", new BackupInspector(new StoreOptions(s3), true));
+        .addSubcommand("list", new BackupInspector(new LocationOptions(s3), false))
+        .addSubcommand("verify", new BackupInspector(new LocationOptions(s3), true))
+        .addSubcommand("status", new BackupStatusTool(new LocationOptions(s3)))
+        .addSubcommand("prune", new PruneTool(new LocationOptions(s3)));
   }
 
   @Override
@@ -85,80 +91,67 @@ public final class BackupTool implements CopyContext.Action {
     }
     servers.resolve(context.call());
     CopyReport report = context.report();
-    var policy = new Copier.Policy(false, skipsGaps, rate.bytesPerSecond(), REMEDY);
-    long patienceMs = servers.patienceMs();
+    acceptance.validate();
+    acceptance.imply(difference -> skipsGaps && difference.is(Kind.GAP));
     Predicate<String> chosen = topics.filter(TopicChoice::isInternal);
+    var request =
+        new BackupRun.Request(
+            chosen,
+            forgotten,
+            acceptance::accepts,
+            isFull,
+            rate.bytesPerSecond(),
+            servers.patienceMs());
     BackupStore backups = store.open(to, context);
     ClusterClient client = servers.kafka("Source", context);
     ClusterTopics found = ClusterTopics.describe(client, chosen);
-    BackupWriter writer = new BackupWriter(backups, found.clusterId());
-    Map<String, TopicSpec> copied = define(found, writer, report);
+    List<Difference> differences = missing(found);
+    var writer =
+        new BackupWriter(
+            backups, found, chosen, Clock.SYSTEM.wallClockMs(), BackupWriter.Sizes.DEFAULT, report);
+    var run = new BackupRun(writer, found, request, Clock.SYSTEM, report);
 
     // Before the records, so that no group is ahead of them.
     var collector = new ExtrasCollector(servers, topics, context, writer::add);
     BackupExtras extras =
-        collector.collect(client, copied.keySet(), writer.topics(), writer.earlier());
-    collector.differences().forEach(difference -> problems.add(difference.text()));
-    Copier copier =
-        new Copier(
-            new ClusterSource(client, copied::get, policy.bytesPerSecond(), context.resources()),
-            writer,
-            policy,
-            report);
-    // The schemas come last, so that every record has its own.
-    for (boolean schemas : List.of(false, true)) {
-      copier.assign(
-          TopicSpec.partitionsOf(copied).stream()
-              .filter(id -> id.topic().equals(TopicChoice.SCHEMAS) == schemas)
-              .toList());
-      Set<CopyCursor> incomplete = new LinkedHashSet<>(copier.finish(patienceMs));
-      incomplete.forEach(cursor -> problems.add(cursor.toString()));
-      copier.cursors().stream()
-          .filter(cursor -> !incomplete.contains(cursor))
-          .forEach(cursor -> writer.setStart(cursor.id, cursor.sourceStart()));
-    }
-    BackupManifest backup = writer.finish(extras, problems);
-    problems.forEach(report::notice);
-    report.line(
-        BackupInspector.describe(backup) + " It added " + bytes(copier.copiedBytes()) + ".");
-    return problems.isEmpty();
+        collector.collect(
+            client, run.copied().keySet(), writer.topics().keySet(), writer.earlier());
+    differences.addAll(collector.differences());
+    run.copy(
+        new ClusterSource(client, run.copied()::get, request.bytesPerSecond(), context.resources()),
+        names -> describe(client, names));
+    BackupManifest backup = run.finish(extras, differences);
+    backup.accepted().forEach(each -> report.notice("Accepted: " + each));
+    boolean isComplete = acceptance.settle(backup.differences(), report);
+    report.line(BackupInspector.describe(backup) + " It added " + bytes(writer.addedBytes()) + ".");
+    return isComplete;
   }
 
-  /** Returns the topics to copy. */
-  private Map<String, TopicSpec> define(ClusterTopics found, BackupWriter writer, CopyReport report)
-      throws IOException {
-    forgotten.forEach(writer.topics()::remove);
-    problems.addAll(found.failures().values());
+  private static Map<String, TopicSpec> describe(ClusterClient client, Set<String> names) {
+    try {
+      return ClusterTopics.describe(client, names::contains).topics();
+    } catch (ClusterException e) {
+      return Map.of(); // The run assumes the worst.
+    }
+  }
+
+  /** Returns the named topics that the cluster lacks, and fails if there is nothing to back up. */
+  private List<Difference> missing(ClusterTopics found) throws IOException {
+    List<Difference> missing = new ArrayList<>();
     for (String name : topics.named()) {
       if (!found.topics().containsKey(name) && !found.failures().containsKey(name)) {
-        problems.add("The cluster has no topic " + name + " that this user may describe.");
+        missing.add(
+            Kind.TOPIC.of(
+                name, "The cluster has no topic " + name + " that this user may describe."));
       }
     }
     if (found.topics().isEmpty() && servers.amqp == null && servers.zooKeeper == null) {
       throw new IOException(
-          problems.isEmpty()
-              ? "The cluster has no such topic that this user may describe, so there is nothing to back up."
-              : problems.get(0));
+          Stream.concat(found.failures().values().stream(), missing.stream().map(Difference::text))
+              .findFirst()
+              .orElse(
+                  "The cluster has no such topic that this user may describe, so there is nothing to back up."));
     }
-    writer.topics().stream()
-        .filter(name -> !found.topics().containsKey(name))
-        .forEach(
-            name ->
-                report.notice(
-                    "Topic "
-                        + name
-                        + " is gone or not chosen. It stays in the backup as it was, until --forget names it."));
-    Map<String, TopicSpec> copied = new TreeMap<>();
-    found
-        .topics()
-        .forEach(
-            (name, spec) -> {
-              if (writer.define(name, spec)) {
-                copied.put(name, spec);
-              } else {
-                problems.add("Topic " + name + " was recreated. " + REMEDY);
-              }
-            });
-    return copied;
+    return missing;
   }
 }

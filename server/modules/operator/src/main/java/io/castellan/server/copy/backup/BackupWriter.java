@@ -2,202 +2,373 @@ package io.castellan.server.copy.backup;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.copy.BatchSink;
-import io.castellan.server.copy.PartitionFailures;
+import io.castellan.server.copy.ClusterTopics;
+import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.backup.BackupIndex.Extent;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
-import io.castellan.server.copy.backup.BackupManifest.Extent;
 import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.core.Chunk;
-import io.castellan.server.copy.core.CopyTail;
+import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.TopicSpec;
-import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
-import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes one backup, which continues the newest manifest of its store. */
-final class BackupWriter implements BatchSink {
-  /** About the most that an interrupted backup copies again. */
-  private static final long CHECKPOINT_BYTES = 1L << 30;
+/** Writes the objects of one backup, which continues the newest readable manifest of its store. */
+final class BackupWriter {
+  private static final int CHECKPOINT_EXTENTS = 50_000;
 
-  private static final int CHECKPOINT_EXTENTS = 100_000;
+  /** After this time a run counts as killed. If it is not, a prune makes it fail. */
+  private static final long ABANDONED_MS = TimeUnit.DAYS.toMillis(7);
+
+  /** The size of a data object, and about the most that an interrupted backup copies again. */
+  record Sizes(int objectBytes, long checkpointBytes) {
+    static final Sizes DEFAULT = new Sizes(BackupStore.OBJECT_BYTES, 1L << 30);
+  }
+
+  private record Marker(UUID run, long timeMs, Set<String> topics) {}
 
   private final BackupStore store;
   private final String clusterId;
-  private final long timeMs = Clock.SYSTEM.wallClockMs();
+  private final long timeMs;
+  private final Sizes sizes;
+  private final CopyReport report;
+  private final String marker;
+  private final int number;
   private final Map<String, StoredTopic> topics = new TreeMap<>();
-  private final List<Extent> extents = new ArrayList<>();
-  private final ByteBuf object = Unpooled.buffer();
-  private final BackupExtras earlier;
-  private @Nullable String parent;
-  private int number = 1;
-  private String objectKey;
-  private long bytesSinceCheckpoint;
+  private final Set<String> retired = new TreeSet<>();
+  private final Set<String> endedRuns = new TreeSet<>();
+  private final Set<String> coveredRuns = new TreeSet<>();
+  private final List<String> ownIndexes = new ArrayList<>();
+  private final Set<PartitionId> changed = new TreeSet<>();
+  private final List<Difference> gaps = new ArrayList<>();
+  private int checkpointedGaps;
+  private long addedBytes;
+  private @Nullable String parentKey;
+  private @Nullable BackupManifest parent;
+  private @Nullable ExtentPacker packer;
 
-  BackupWriter(BackupStore store, String clusterId) throws IOException {
+  /** Announces a backup of the topics that were found for a choice. */
+  BackupWriter(
+      BackupStore store,
+      ClusterTopics found,
+      Predicate<String> chosen,
+      long timeMs,
+      Sizes sizes,
+      CopyReport report)
+      throws IOException {
     this.store = store;
-    this.clusterId = clusterId;
-    parent = store.manifests().stream().findFirst().orElse(null);
-    BackupManifest last = parent == null ? null : store.manifest(parent);
-    if (last != null) {
-      if (!last.clusterId().equals(clusterId)) {
-        throw new IOException(
-            "%s has the backups of cluster %s, but this is %s. Use another directory or prefix"
-                .formatted(store, last.clusterId(), clusterId));
-      }
-      number = last.number() + 1;
-      topics.putAll(last.topics());
+    this.clusterId = found.clusterId();
+    this.timeMs = timeMs;
+    this.sizes = sizes;
+    this.report = report;
+    List<String> manifests = store.manifests();
+    findParent(manifests);
+    findOtherRuns(chosen);
+    marker =
+        store.putMetadata(
+            BackupKeys.stem(BackupKeys.RUNS, parent == null ? 0 : parent.number()),
+            new Marker(UUID.randomUUID(), timeMs, found.topics().keySet()));
+    // A prune that has not seen the marker keeps only what is the newest now.
+    List<String> current = store.manifests();
+    if (!current.equals(manifests)) {
+      findParent(current);
     }
-    earlier = last == null ? BackupExtras.NONE : last.extras();
-    objectKey = BackupStore.newDataKey(number);
+    number = current.isEmpty() ? 1 : BackupKeys.numberOf(current.get(0)) + 1;
+    if (parent != null) {
+      retired.addAll(parent.retired());
+      parent
+          .topics()
+          .forEach(
+              (name, topic) ->
+                  topics.put(
+                      name,
+                      new StoredTopic(
+                          topic.spec(), topic.since(), topic.timeMs(), true, topic.logs())));
+    }
+  }
+
+  private void findParent(List<String> manifests) throws IOException {
+    for (String key : manifests) {
+      parent =
+          store.manifest(
+              key, damage -> report.notice(damage + ". This backup does not build on it."));
+      if (parent != null) {
+        if (!parent.clusterId().equals(clusterId)) {
+          throw new IOException(
+              "%s has the backups of cluster %s, but this is %s. Use another directory or prefix"
+                  .formatted(store, parent.clusterId(), clusterId));
+        }
+        parentKey = key;
+        return;
+      }
+    }
+  }
+
+  private void findOtherRuns(Predicate<String> chosen) throws IOException {
+    for (String key : store.list(BackupKeys.RUNS)) {
+      try {
+        Marker other =
+            parent != null && parent.endedRuns().contains(key)
+                ? null
+                : store.open(key).as(Marker.class);
+        if (other == null || Math.abs(timeMs - other.timeMs) > ABANDONED_MS) {
+          endedRuns.add(key);
+        } else if (other.topics.stream().allMatch(chosen)) {
+          coveredRuns.add(key);
+        }
+      } catch (DamageException e) {
+        endedRuns.add(key);
+      }
+    }
   }
 
   /** Returns the previous backup's. */
   BackupExtras earlier() {
-    return earlier;
+    return parent == null ? BackupExtras.NONE : parent.extras();
   }
 
-  /** Returns the topics of this backup. One that is removed remains in the earlier backups. */
-  Set<String> topics() {
-    return topics.keySet();
+  long timeMs() {
+    return timeMs;
+  }
+
+  Map<String, StoredTopic> topics() {
+    return Collections.unmodifiableMap(topics);
+  }
+
+  /** Leaves a topic to the earlier backups. */
+  void forget(String name) {
+    topics.remove(name);
+    retire(name);
+  }
+
+  /** Records that the cluster no longer has a topic. */
+  void retire(String name) {
+    retired.add(name);
   }
 
   /** Adds or updates a topic. Returns false if the backup has another of that name. */
   boolean define(String name, TopicSpec spec) {
-    StoredTopic stored = topics.getOrDefault(name, new StoredTopic(spec, number, new TreeMap<>()));
+    retired.remove(name);
+    StoredTopic stored =
+        topics.getOrDefault(name, new StoredTopic(spec, number, timeMs, false, new TreeMap<>()));
     boolean isSame =
         spec.hasOrigin(stored.spec().origin()) && spec.partitions() >= stored.spec().partitions();
     if (isSame) {
-      topics.put(name, new StoredTopic(spec, stored.since(), stored.logs()));
+      topics.put(name, new StoredTopic(spec, stored.since(), timeMs, false, stored.logs()));
     }
     return isSame;
+  }
+
+  /** Takes over what an interrupted run with the same parent has stored of the defined topics. */
+  void resume() throws IOException {
+    for (String last : store.listIndexes().descendingKeySet()) {
+      if (BackupKeys.numberOf(last) == number && adopt(last)) {
+        return;
+      }
+    }
+  }
+
+  private boolean adopt(String last) throws IOException {
+    Deque<String> chain = new ArrayDeque<>();
+    Map<PartitionId, StoredLog> logs = new HashMap<>();
+    List<Difference> skipped = new ArrayList<>();
+    for (String id = last; id != null; ) {
+      BackupIndex.Checkpoint checkpoint;
+      try {
+        checkpoint = store.index(id).content().checkpoint();
+      } catch (DamageException e) {
+        return false;
+      }
+      if (checkpoint == null || !Objects.equals(checkpoint.parent(), parentKey)) {
+        return false;
+      }
+      for (BackupIndex.Advance each : checkpoint.logs()) {
+        StoredTopic topic = topics.get(each.id().topic());
+        if (topic != null
+            && !topic.carried()
+            && topic.since() == each.since()
+            && topic.spec().hasOrigin(each.origin())) {
+          logs.putIfAbsent(each.id(), each.log());
+        }
+      }
+      skipped.addAll(checkpoint.gaps());
+      chain.addFirst(id);
+      id = checkpoint.previous();
+    }
+    ownIndexes.addAll(chain);
+    logs.forEach((id, log) -> topicOf(id).logs().put(id.partition(), log));
+    gaps.addAll(skipped);
+    checkpointedGaps = gaps.size();
+    return true;
   }
 
   private StoredTopic topicOf(PartitionId id) {
     return requireNonNull(topics.get(id.topic()));
   }
 
-  /** Records the source's log start offset, from which a restore starts. */
-  void setStart(PartitionId id, long offset) {
-    StoredLog log = topicOf(id).log(id.partition());
-    topicOf(id)
-        .logs()
-        .put(
-            id.partition(),
-            new StoredLog(
-                Math.max(log.start(), Math.min(offset, log.end())), log.end(), log.fingerprint()));
-  }
-
-  @Override
-  public Map<PartitionId, CopyTail> open(Collection<PartitionId> ids, PartitionFailures failures) {
-    Map<PartitionId, CopyTail> tails = new HashMap<>();
-    for (PartitionId id : ids) {
-      StoredLog log = topicOf(id).logs().get(id.partition());
-      tails.put(id, log == null ? CopyTail.NEW : new CopyTail(log.end(), log.fingerprint(), false));
+  /** Sets what a restore gives of a partition. All its records must have been appended. */
+  void setLog(PartitionId id, StoredLog log) {
+    if (!log.equals(topicOf(id).logs().put(id.partition(), log))) {
+      changed.add(id);
     }
-    return tails;
   }
 
-  @Override
-  public CompletableFuture<Map<PartitionId, ClusterException>> write(
-      Map<PartitionId, Append> appends) throws IOException {
-    Map<PartitionId, ClusterException> failures = new HashMap<>();
-    for (var each : new TreeMap<>(appends).entrySet()) {
-      PartitionId id = each.getKey();
-      Chunk chunk = each.getValue().chunk();
-      StoredLog log = topicOf(id).log(id.partition());
-      try {
-        topicOf(id)
-            .logs()
-            .put(
-                id.partition(),
-                new StoredLog(
-                    log.end() == 0 ? chunk.from() : log.start(),
-                    chunk.to(),
-                    CopyTail.fingerprintOf(chunk.batches(), chunk.to() - 1)));
-        extents.add(
+  void recordGap(Difference gap) {
+    gaps.add(gap);
+  }
+
+  /** Returns the bytes that the chunk takes in the store. */
+  long append(PartitionId id, long generation, Chunk chunk) throws IOException {
+    if (packer != null
+        && (packer.size() >= sizes.checkpointBytes || packer.extents() >= CHECKPOINT_EXTENTS)) {
+      closeIndex(checkpoint());
+    }
+    if (packer == null) {
+      packer =
+          new ExtentPacker(
+              store,
+              BackupKeys.Version.first(BackupKeys.newIndexId(number, ownIndexes.size() + 1)),
+              sizes.objectBytes);
+    }
+    long before = packer.size();
+    packer.add(
+        chunk.batches(),
+        blob ->
             new Extent(
                 id.topic(),
                 id.partition(),
+                generation,
                 chunk.from(),
                 chunk.to(),
+                chunk.minTimestamp(),
                 chunk.maxTimestamp(),
-                add(chunk.batches())));
-      } catch (InvalidRecordException e) {
-        failures.put(
-            id,
-            new ClusterException(
-                ErrorCode.INVALID_RECORD, "The source has an invalid batch: " + e.getMessage()));
-      }
-    }
-    if (bytesSinceCheckpoint >= CHECKPOINT_BYTES || extents.size() >= CHECKPOINT_EXTENTS) {
-      checkpoint();
-    }
-    return CompletableFuture.completedFuture(failures);
+                chunk.firstHole(),
+                blob));
+    addedBytes += packer.size() - before;
+    return packer.size() - before;
   }
 
-  /** Stores some bytes, at the latest before the next manifest. */
+  long addedBytes() {
+    return addedBytes;
+  }
+
+  /** Stores an attachment. */
   Blob add(ByteBuf content) throws IOException {
-    if (object.readableBytes() + content.readableBytes() > BackupStore.OBJECT_BYTES) {
-      flush();
+    return store.putAttachment(number, content);
+  }
+
+  private BackupIndex.Checkpoint checkpoint() {
+    List<BackupIndex.Advance> logs = new ArrayList<>();
+    for (PartitionId id : changed) {
+      StoredTopic topic = topicOf(id);
+      logs.add(
+          new BackupIndex.Advance(
+              id, topic.spec().origin(), topic.since(), topic.log(id.partition())));
     }
-    Blob blob =
-        new Blob(
-            objectKey, object.readableBytes(), content.readableBytes(), BackupStore.crc(content));
-    object.writeBytes(content.slice());
-    bytesSinceCheckpoint += blob.length();
-    return blob;
+    List<Difference> skipped = List.copyOf(gaps.subList(checkpointedGaps, gaps.size()));
+    changed.clear();
+    checkpointedGaps = gaps.size();
+    return new BackupIndex.Checkpoint(
+        parentKey,
+        ownIndexes.isEmpty() ? null : ownIndexes.get(ownIndexes.size() - 1),
+        logs,
+        skipped);
   }
 
-  private void flush() throws IOException {
-    if (object.isReadable()) {
-      store.put(objectKey, ByteBufUtil.getBytes(object));
+  private void closeIndex(BackupIndex.@Nullable Checkpoint checkpoint) throws IOException {
+    if (packer != null) {
+      ownIndexes.add(packer.finish(checkpoint));
+      packer = null;
     }
-    object.clear();
-    objectKey = BackupStore.newDataKey(number);
   }
 
-  void checkpoint() throws IOException {
-    commit(false, earlier, List.of());
+  /** Stores what is buffered, and reads back what the store has of this backup's logs. */
+  ExtentScan scan() throws IOException {
+    closeIndex(null);
+    List<String> indexes = new ArrayList<>(parent == null ? List.of() : parent.indexes());
+    indexes.addAll(ownIndexes);
+    return new ExtentScan(store, indexes, BackupManifest.logsOf(topics));
   }
 
-  BackupManifest finish(BackupExtras extras, List<String> problems) throws IOException {
-    return commit(true, extras, problems);
-  }
-
-  private BackupManifest commit(boolean finished, BackupExtras extras, List<String> problems)
+  BackupManifest finish(
+      ExtentScan scan, BackupExtras extras, List<Difference> differences, List<Difference> accepted)
       throws IOException {
+    if (differences.isEmpty()) {
+      endedRuns.addAll(coveredRuns);
+    }
     var manifest =
         new BackupManifest(
             BackupManifest.FORMAT,
-            number++,
-            parent,
+            finalNumber(),
             timeMs,
-            finished,
+            true,
             clusterId,
             topics,
-            List.copyOf(extents),
+            scan.neededIndexes(),
             extras,
-            problems);
-    flush();
-    parent = store.put(manifest);
-    extents.clear();
-    bytesSinceCheckpoint = 0;
+            differences,
+            Stream.concat(gaps.stream(), accepted.stream()).distinct().toList(),
+            retired,
+            endedRuns);
+    requireMarker();
+    String key =
+        store.putMetadata(BackupKeys.stem(BackupKeys.MANIFESTS, manifest.number()), manifest);
+    // A prune deletes a marker before it lists the manifests, so one of the two sees the other.
+    if (store.list(marker).isEmpty()) {
+      store.delete(List.of(key));
+      throw overtaken();
+    }
+    try {
+      store.delete(List.of(marker));
+    } catch (IOException e) {
+      // A backup needs no permission to delete. The next one ends this run, like a killed one.
+    }
     return manifest;
+  }
+
+  /** A run that a prune may end must not get ahead of the backup that allows this. */
+  private int finalNumber() throws IOException {
+    int next = number;
+    for (String key : store.manifests()) {
+      if (BackupKeys.numberOf(key) >= number) {
+        BackupManifest other = store.manifest(key, report::notice);
+        if (other != null && other.endedRuns().contains(marker)) {
+          return number;
+        }
+        next = Math.max(next, BackupKeys.numberOf(key) + 1);
+      }
+    }
+    return next;
+  }
+
+  private void requireMarker() throws IOException {
+    if (store.list(marker).isEmpty()) {
+      throw overtaken();
+    }
+  }
+
+  private IOException overtaken() {
+    return new IOException(
+        "A later backup to "
+            + store
+            + " finished first, and a prune has discarded this one. The other backups are unharmed");
   }
 }

@@ -29,6 +29,13 @@ final class StoreOptions {
           "For S3, the keys of tiered storage, such as s3.endpoint.url, with or without rsm.config.storage. (default: AWS's variables and profile)")
   @Nullable Path config;
 
+  @Option(
+      names = "--encryption-key",
+      paramLabel = "FILE",
+      description =
+          "The RSA private key, in PEM, with which everything in the location is encrypted")
+  @Nullable Path keyFile;
+
   private final Function<StoreConfig, ObjectStore> s3;
 
   StoreOptions(Function<StoreConfig, ObjectStore> s3) {
@@ -36,13 +43,15 @@ final class StoreOptions {
   }
 
   BackupStore open(String location, CopyContext context) {
+    BackupCodec codec = keyFile == null ? BackupCodec.PLAIN : BackupCodec.encrypting(keyFile);
     Matcher url = S3.matcher(location);
     if (!url.matches()) {
       if (location.isBlank() || location.contains("://")) {
         throw new ConfigException(
             "A backup's location must be a directory, or s3://BUCKET/PREFIX without credentials");
       }
-      return new BackupStore(context.resources().add(new DirectoryStore(Path.of(location))), "");
+      return new BackupStore(
+          context.resources().add(DirectoryStore.ownerOnly(Path.of(location))), "", codec);
     }
     Map<String, String> keys = new HashMap<>();
     if (config != null) {
@@ -63,6 +72,6 @@ final class StoreOptions {
       }
     }
     String prefix = Objects.requireNonNullElse(url.group(2), "");
-    return new BackupStore(store, prefix.isEmpty() ? "" : prefix + "/");
+    return new BackupStore(store, prefix.isEmpty() ? "" : prefix + "/", codec);
   }
 }

@@ -39,6 +39,9 @@ public final class ChunkBuilder {
       new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
   private final Set<Long> abortedProducers = new HashSet<>();
   private long written;
+  private long records;
+  private long firstHole = -1;
+  private long minTimestamp = RecordBatch.NO_TIMESTAMP;
   private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
 
   private ChunkBuilder(OffsetRange range, int bytes) {
@@ -72,6 +75,7 @@ public final class ChunkBuilder {
         continue;
       }
       abortedAt = OptionalLong.empty();
+      long recordsBefore = records;
       if (batch != null && (batch.recordsCount() == 0 || batch.baseOffset() >= range.to())) {
         // It has nothing in the range.
       } else if (batch != null && batch.isControl()) {
@@ -87,6 +91,13 @@ public final class ChunkBuilder {
         onWritten(copy);
       } else {
         rewrite(entries, reached);
+      }
+      boolean isWhole =
+          batch == null
+              ? records - recordsBefore == Math.min(end, range.to()) - reached
+              : batch.baseOffset() <= reached && batch.recordsCount() == end - batch.baseOffset();
+      if (!isWhole && firstHole < 0) {
+        firstHole = reached;
       }
       reached = Math.min(end, range.to());
     }
@@ -145,7 +156,16 @@ public final class ChunkBuilder {
 
   private void onWritten(RecordBatch batch) {
     written = batch.nextOffset();
+    if (!batch.isControl()) {
+      records += batch.recordsCount();
+      minTimestamp = older(minTimestamp, batch.maxTimestamp());
+    }
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
+  }
+
+  /** Returns the older of two timestamps, either of which may be absent. */
+  public static long older(long one, long other) {
+    return one < 0 || other < 0 ? Math.max(one, other) : Math.min(one, other);
   }
 
   private void mark(long offset, long timestamp) {
@@ -173,7 +193,7 @@ public final class ChunkBuilder {
       bridge(to - 1);
       writeEmpty(to - 1);
     }
-    return new Chunk(range.from(), to, maxTimestamp, out);
+    return new Chunk(range.from(), to, minTimestamp, maxTimestamp, records, firstHole, out);
   }
 
   /** Returns the offset of the first record that is later than a time, or -1. */

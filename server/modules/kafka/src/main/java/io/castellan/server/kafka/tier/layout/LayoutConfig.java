@@ -2,6 +2,8 @@ package io.castellan.server.kafka.tier.layout;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ValueType;
+import io.castellan.server.objectstore.DataKey;
+import io.castellan.server.objectstore.KeyRing;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -2,6 +2,8 @@ package io.castellan.server.kafka.tier.layout;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.server.objectstore.DataKey;
+import io.castellan.server.objectstore.KeyRing;
 import io.castellan.server.objectstore.ObjectStore;
 import java.io.IOException;
 import java.security.GeneralSecurityException;

@@ -4,6 +4,8 @@ import com.github.luben.zstd.Zstd;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.server.objectstore.DataKey;
+import io.castellan.server.objectstore.KeyRing;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.UploadThrottle;
 import io.castellan.server.storage.NativeLibraries;

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.layout;
+package io.castellan.server.objectstore;
 
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -16,8 +16,8 @@ import javax.crypto.Cipher;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
 
-/** The RSA key pairs that encrypt the segments' data keys. New segments use the active pair. */
-final class KeyRing {
+/** The RSA key pairs that encrypt data keys. New objects use the active pair. */
+public final class KeyRing {
   private static final OAEPParameterSpec PADDING =
       new OAEPParameterSpec(
           "SHA3-512", "MGF1", MGF1ParameterSpec.SHA3_512, PSource.PSpecified.DEFAULT);
@@ -31,18 +31,18 @@ final class KeyRing {
    * @param dataKey the key pair's id, a colon, and the encrypted key in Base64
    * @param aad the additional authenticated data in Base64
    */
-  record Wrapped(String dataKey, String aad) {}
+  public record Wrapped(String dataKey, String aad) {}
 
-  KeyRing(String activeId, Map<String, KeyPair> pairs) {
+  public KeyRing(String activeId, Map<String, KeyPair> pairs) {
     this.activeId = activeId;
     this.pairs = pairs;
   }
 
-  static PublicKey publicKey(String pem) throws GeneralSecurityException {
+  public static PublicKey publicKey(String pem) throws GeneralSecurityException {
     return KeyFactory.getInstance("RSA").generatePublic(new X509EncodedKeySpec(content(pem)));
   }
 
-  static PrivateKey privateKey(String pem) throws GeneralSecurityException {
+  public static PrivateKey privateKey(String pem) throws GeneralSecurityException {
     return KeyFactory.getInstance("RSA").generatePrivate(new PKCS8EncodedKeySpec(content(pem)));
   }
 
@@ -51,7 +51,7 @@ final class KeyRing {
     return Base64.getMimeDecoder().decode(block.find() ? block.group(1) : "");
   }
 
-  Wrapped wrap(DataKey key) throws GeneralSecurityException {
+  public Wrapped wrap(DataKey key) throws GeneralSecurityException {
     Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding");
     cipher.init(Cipher.ENCRYPT_MODE, pair(activeId).getPublic(), PADDING);
     Base64.Encoder base64 = Base64.getEncoder();
@@ -60,7 +60,7 @@ final class KeyRing {
         base64.encodeToString(key.aad()));
   }
 
-  DataKey unwrap(Wrapped wrapped) throws GeneralSecurityException {
+  public DataKey unwrap(Wrapped wrapped) throws GeneralSecurityException {
     String text = wrapped.dataKey();
     int colon = text.indexOf(':');
     Cipher cipher = Cipher.getInstance("RSA/ECB/OAEPPadding");

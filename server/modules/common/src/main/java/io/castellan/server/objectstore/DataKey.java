@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.layout;
+package io.castellan.server.objectstore;
 
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -8,17 +8,17 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * One segment's AES-GCM key. Each chunk and each index is encrypted by itself, and stored as a
+ * The AES-GCM key of a segment or of a backup. Each piece is encrypted by itself, and stored as a
  * random IV, the ciphertext and the tag.
  */
-final class DataKey {
+public final class DataKey {
   private static final int KEY_BYTES = 32;
   private static final int IV_BYTES = 12;
   private static final int TAG_BYTES = 16;
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** The number of bytes that encryption adds. */
-  static final int OVERHEAD = IV_BYTES + TAG_BYTES;
+  public static final int OVERHEAD = IV_BYTES + TAG_BYTES;
 
   private final SecretKeySpec key;
   private final byte[] aad;
@@ -28,7 +28,7 @@ final class DataKey {
     this.aad = aad;
   }
 
-  static DataKey generate() {
+  public static DataKey generate() {
     return new DataKey(random(KEY_BYTES), random(KEY_BYTES));
   }
 
@@ -40,14 +40,14 @@ final class DataKey {
     return aad;
   }
 
-  byte[] encrypt(byte[] plain) throws GeneralSecurityException {
+  public byte[] encrypt(byte[] plain) throws GeneralSecurityException {
     byte[] stored = Arrays.copyOf(random(IV_BYTES), plain.length + OVERHEAD);
     cipher(Cipher.ENCRYPT_MODE, stored, 0).doFinal(plain, 0, plain.length, stored, IV_BYTES);
     return stored;
   }
 
   /** Decrypts a range in place, and returns the length of the plaintext, which starts there too. */
-  int decrypt(byte[] stored, int from, int length) throws GeneralSecurityException {
+  public int decrypt(byte[] stored, int from, int length) throws GeneralSecurityException {
     if (length < OVERHEAD) {
       throw new GeneralSecurityException("the ciphertext is too short");
     }

@@ -1,0 +1,74 @@
+package io.castellan.server.copy.backup;
+
+import io.castellan.server.copy.backup.BackupIndex.Extent;
+import io.castellan.server.copy.backup.BackupManifest.Blob;
+import io.netty.buffer.ByteBuf;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Writes one version of an index: first its data objects, and then the index. */
+final class ExtentPacker {
+  private final BackupStore store;
+  private final BackupKeys.Version version;
+  private final int objectBytes;
+  private final List<Extent> extents = new ArrayList<>();
+  private final List<String> written = new ArrayList<>();
+  private final ByteArrayOutputStream object = new ByteArrayOutputStream();
+  private String objectKey;
+  private long size;
+
+  ExtentPacker(BackupStore store, BackupKeys.Version version, int objectBytes) {
+    this.store = store;
+    this.version = version;
+    this.objectBytes = objectBytes;
+    objectKey = version.dataKey(0);
+  }
+
+  void add(ByteBuf batches, Function<Blob, Extent> extent) throws IOException {
+    byte[] stored = store.encrypt(batches);
+    if (object.size() + stored.length > objectBytes) {
+      flush();
+    }
+    extents.add(
+        extent.apply(
+            new Blob(
+                objectKey,
+                object.size(),
+                stored.length,
+                BackupStore.crc(stored, 0, stored.length))));
+    object.writeBytes(stored);
+    size += stored.length;
+  }
+
+  long size() {
+    return size;
+  }
+
+  int extents() {
+    return extents.size();
+  }
+
+  private void flush() throws IOException {
+    if (object.size() > 0) {
+      store.put(objectKey, object.toByteArray());
+      written.add(objectKey);
+      object.reset();
+      objectKey = version.dataKey(written.size());
+    }
+  }
+
+  /** Returns the index's id. */
+  String finish(BackupIndex.@Nullable Checkpoint checkpoint) throws IOException {
+    flush();
+    store.putMetadata(version.indexStem(), new BackupIndex(extents, checkpoint));
+    return version.id();
+  }
+
+  void discard() throws IOException {
+    store.delete(written);
+  }
+}
