@@ -63,6 +63,17 @@ record AmqpExport(ObjectNode json) {
         .toList();
   }
 
+  /** Removes a queue and its bindings. */
+  void remove(FedQueue queue) {
+    json.withArrayProperty("queues").removeIf(queue.json::equals);
+    json.withArrayProperty("bindings")
+        .removeIf(
+            each ->
+                each.path("destination_type").asText().equals("queue")
+                    && each.path("vhost").asText().equals(queue.vhost())
+                    && each.path("destination").asText().equals(queue.name()));
+  }
+
   /** Returns the part that creates the streams' topics, and starts no feed or shovel. */
   AmqpExport streams() {
     ObjectNode part = only("vhosts", "policies");

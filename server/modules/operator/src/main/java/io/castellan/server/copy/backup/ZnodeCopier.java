@@ -11,6 +11,8 @@ import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
+import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.state.ClusterState.StoredLogin;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ClusterException;
@@ -54,7 +56,11 @@ import org.jspecify.annotations.Nullable;
 final class ZnodeCopier {
   private static final Pattern KAFKA =
       Pattern.compile(
-          "/(admin/(delete_topics|reassign_partitions|preferred_replica_election)|brokers|cluster/id|config/(topics|brokers|users|clients|ips|groups|client-metrics|changes)|controller|controller_epoch|delegation_token|feature|isr_change_notification|kafka-acl[^/]*|latest_producer_id_block|log_dir_event_notification|migration)");
+          "/(admin/(delete_topics|reassign_partitions|preferred_replica_election)|brokers|cluster/(id|castellan_starts_\\d+)|config/(topics|brokers|users|clients|ips|groups|client-metrics|changes)|controller|controller_epoch|delegation_token|feature|isr_change_notification|kafka-acl[^/]*|latest_producer_id_block|log_dir_event_notification|migration)");
+
+  /** A broker's own znode that backups of format 1 have. */
+  private static final Pattern BROKER_STARTS = Pattern.compile(".*/cluster/castellan_starts_\\d+");
+
   private static final Pattern SEQUENTIAL = Pattern.compile("(?s).*(\\d{10})");
   private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
@@ -243,9 +249,10 @@ final class ZnodeCopier {
     return (Integer.toUnsignedLong(stat.cversion()) + stat.numChildren()) / 2;
   }
 
-  /** Creates the znodes that are missing, and leaves the others as they are. */
-  void restore(BackupStore store, List<Blob> blobs) throws IOException {
+  /** Creates the znodes that are missing, and returns those that it leaves with other data. */
+  List<Difference> restore(BackupStore store, List<Blob> blobs) throws IOException {
     requireRoot();
+    List<Difference> others = new ArrayList<>();
     long created = 0;
     Map<String, Long> counters = new HashMap<>();
     for (Blob blob : blobs) {
@@ -255,15 +262,20 @@ final class ZnodeCopier {
               ZNODES_IN_FLIGHT)) {
         Map<String, Znode> missing = new LinkedHashMap<>();
         some.forEach(znode -> missing.put(znode.path, znode));
+        missing.keySet().removeIf(BROKER_STARTS.asMatchPredicate());
         some.stream()
             .filter(znode -> znode.nextSequence > 0)
             .forEach(znode -> counters.put(znode.path, znode.nextSequence));
         data(List.copyOf(missing.keySet()))
             .forEach(
                 (path, present) -> {
-                  if (!Arrays.equals(present.data(), requireNonNull(missing.remove(path)).data)
+                  if (!Arrays.equals(
+                          orEmpty(present.data()),
+                          orEmpty(requireNonNull(missing.remove(path)).data))
                       && !path.equals("/")) {
-                    report.line("Znode " + path + " exists with other data, and is left alone.");
+                    others.add(
+                        Kind.ZNODES.of(
+                            "Znode " + path + " exists with other data, and is left alone."));
                   }
                 });
         created +=
@@ -279,6 +291,11 @@ final class ZnodeCopier {
     }
     counters.forEach(this::advanceCounter);
     report.line("Restored " + count(created, "znode") + ".");
+    return others;
+  }
+
+  private static byte[] orEmpty(byte @Nullable [] data) {
+    return data == null ? new byte[0] : data;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.castellan.server.copy.core;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.Locale;
 
@@ -59,8 +60,13 @@ public record Difference(String name, String text) {
     }
   }
 
+  /** Returns the topic, group or the like that it is about. */
+  public String subject() {
+    return URLDecoder.decode(name.substring(name.indexOf(':') + 1), UTF_8);
+  }
+
   public boolean is(Kind kind, String subject) {
-    return name.equals(kind.of(subject, "").name);
+    return is(kind) && subject().equals(subject);
   }
 
   public boolean is(Kind kind) {

@@ -1,0 +1,263 @@
+package io.castellan.server.copy.backup;
+
+import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
+import static io.castellan.server.text.NumberAndTimeFormatter.duration;
+import static io.castellan.server.text.NumberAndTimeFormatter.time;
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.GroupOffsetCopier.Commit;
+import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.core.CopiedConfig;
+import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.core.Difference.Kind;
+import io.castellan.server.copy.core.OffsetRange;
+import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.state.ClusterState.StoredLogin;
+import io.castellan.server.copy.state.GroupSnapshot;
+import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.QuotaCalls.EntityQuota;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** What a restore is asked to bring back, under the names in the target. It needs no cluster. */
+final class RestorePlan {
+  /** Starts the marks, so that a restore and a mirror do not take each other's topics. */
+  static final String ORIGIN = "backup/";
+
+  /** Kafka's default interval between retention checks. */
+  private static final long RETENTION_CHECK_MS = 300_000;
+
+  final RestorePoint point;
+  final BackupReader reader;
+
+  /** Whether it restores the cluster, not only some topics. */
+  final boolean isWhole;
+
+  /** From the name in the backup to that in the target. */
+  final Map<String, String> names;
+
+  final Map<String, TopicSpec> topics = new TreeMap<>();
+
+  /** The reasons not to begin. */
+  final List<Difference> doubts = new ArrayList<>();
+
+  private final Map<String, String> overrides;
+  private final CopyReport report;
+
+  /** Takes {@code --as} and {@code --topic-config}. */
+  RestorePlan(
+      BackupStore store,
+      RestorePoint point,
+      TopicChoice choice,
+      String as,
+      Map<String, String> overrides,
+      CopyReport report)
+      throws IOException {
+    this.point = point;
+    this.overrides = overrides;
+    this.report = report;
+    isWhole = choice.isEverything() && as.equals("*");
+    names = names(point.records(), choice, as);
+    reader =
+        new BackupReader(store, point.key(), point.records(), Map.copyOf(names), point.untilMs());
+    Set<String> named = choice.named();
+    names.forEach((name, newName) -> addTopic(name, newName, named.contains(name)));
+    names.values().retainAll(topics.keySet());
+    doubts.addAll(point.lost());
+  }
+
+  private static Map<String, String> names(BackupManifest backup, TopicChoice choice, String as)
+      throws IOException {
+    Map<String, String> names = new TreeMap<>();
+    backup.topics().keySet().stream()
+        .filter(choice.filter(name -> false))
+        .forEach(name -> names.put(name, as.replace("*", name)));
+    Set<String> missing = choice.named();
+    missing.removeAll(backup.topics().keySet());
+    if (!missing.isEmpty() || (names.isEmpty() && !choice.isEverything())) {
+      throw new IOException(
+          "The backup has no such topic"
+              + (missing.isEmpty() ? "" : ": " + String.join(", ", missing)));
+    } else if (names.size() > 1 && !as.contains("*")) {
+      throw new ConfigException("--as needs a * for several topics, as in 'restored.*'");
+    }
+    return names;
+  }
+
+  /** A record shows that its topic or partition existed at its time. */
+  private void addTopic(String name, String newName, boolean isNamed) {
+    TopicSpec later = requireNonNull(point.records().topics().get(name)).spec();
+    TopicSpec earlier = point.earlier(name);
+    boolean hadGrown =
+        IntStream.range(earlier == null ? 0 : earlier.partitions(), later.partitions())
+            .mapToObj(index -> part(new PartitionId(newName, index)).range())
+            .anyMatch(range -> range.from() < range.to());
+    if (!isNamed && (point.wasDeleted(name) || (earlier == null && !hadGrown))) {
+      report.line(
+          "Topic %s is left out, because it %s. --topic %1$s restores it."
+              .formatted(
+                  name,
+                  earlier == null
+                      ? "is new and has no record from before that time"
+                      : "was deleted before that time"));
+      return;
+    }
+    TopicSpec then = requireNonNullElse(earlier, later);
+    topics.put(
+        newName,
+        new TopicSpec(
+            ORIGIN + later.origin(),
+            hadGrown ? later.partitions() : then.partitions(),
+            then.replicas(),
+            then.config()));
+    if (earlier == null) {
+      report.line(
+          "Topic "
+              + name
+              + " is new, so it gets the later backup's config and ACLs, and no groups' offsets.");
+    }
+    for (String key : CopiedConfig.changed(configOf(later), configOf(then))) {
+      String value = then.config().getOrDefault(key, "(default)");
+      String text =
+          "Topic %s gets %s=%s, which became %s between the two backups."
+              .formatted(newName, key, value, later.config().getOrDefault(key, "the default"));
+      if (key.equals("cleanup.policy")
+          && value.contains("compact")
+          && !PartitionBackup.isCompacted(later)) {
+        doubts.add(
+            Kind.CONFIG.of(
+                newName,
+                text
+                    + " That can delete records which it had then. --topic-config replaces a value."));
+      } else {
+        report.line(text);
+      }
+    }
+  }
+
+  private Map<String, String> configOf(TopicSpec topic) {
+    return CopiedConfig.of(topic.config(), overrides, topic.replicas(), reportedLater -> {});
+  }
+
+  private RecordSelection.Part part(PartitionId id) {
+    return requireNonNull(reader.parts().get(id));
+  }
+
+  Map<PartitionId, OffsetRange> ranges(Map<String, TopicSpec> some) {
+    return TopicSpec.partitionsOf(some).stream()
+        .collect(Collectors.toMap(id -> id, id -> part(id).range()));
+  }
+
+  Map<PartitionId, Long> ends(Map<String, TopicSpec> some) {
+    return TopicSpec.partitionsOf(some).stream()
+        .collect(Collectors.toMap(id -> id, id -> part(id).range().to()));
+  }
+
+  void leaveOut(String newName) {
+    topics.remove(newName);
+    names.values().remove(newName);
+  }
+
+  /** Returns what the records lack, by the topics' names in the backup. */
+  List<Difference> losses() {
+    return reader.differences().stream().filter(each -> names.containsKey(each.subject())).toList();
+  }
+
+  GroupSnapshot groups() {
+    GroupSnapshot groups =
+        point
+            .state()
+            .extras()
+            .state()
+            .groups()
+            .map(
+                (group, commit) -> {
+                  String name = names.get(commit.topic());
+                  return name == null || point.earlier(commit.topic()) == null
+                      ? null
+                      : new Commit(name, commit.partition(), commit.offset(), commit.metadata());
+                })
+            .within(ends(topics));
+    return isWhole ? groups : groups.withReadersConfigs();
+  }
+
+  List<EntityQuota> quotas() {
+    return isWhole ? point.state().extras().quotas() : List.of();
+  }
+
+  List<StoredLogin> users() {
+    return isWhole ? point.state().extras().users() : List.of();
+  }
+
+  /** Returns those of some topics in which the next retention check may delete records. */
+  List<Difference> expiring(Map<String, TopicSpec> some, long nowMs) {
+    List<Difference> found = new ArrayList<>();
+    some.forEach(
+        (name, topic) -> {
+          var parts = TopicSpec.partitionsOf(Map.of(name, topic)).stream().map(this::part).toList();
+          long ageMs =
+              nowMs
+                  - parts.stream()
+                      .mapToLong(RecordSelection.Part::oldestTimestamp)
+                      .filter(time -> time >= 0)
+                      .min()
+                      .orElse(nowMs);
+          long size = parts.stream().mapToLong(RecordSelection.Part::size).max().orElse(0);
+          Map<String, String> config = configOf(topic);
+          long maxAgeMs = CopiedConfig.retentionMs(config);
+          long maxSize = CopiedConfig.retentionBytes(config);
+          if (ageMs > maxAgeMs - Math.min(RETENTION_CHECK_MS, maxAgeMs / 10)) {
+            found.add(
+                Kind.RETENTION.of(
+                    name,
+                    "Topic %s keeps records for %s, and its oldest are %s old. To keep them, add --topic-config retention.ms=-1."
+                        .formatted(name, duration(maxAgeMs), duration(ageMs))));
+          }
+          if (size > maxSize) {
+            found.add(
+                Kind.RETENTION.of(
+                    name,
+                    "Topic %s keeps %s of a partition, and one has %s. To keep it all, add --topic-config retention.bytes=-1."
+                        .formatted(name, bytes(maxSize), bytes(size))));
+          }
+        });
+    return found;
+  }
+
+  /** Prints each partition and each group's offsets. */
+  void print() {
+    for (PartitionId id : TopicSpec.partitionsOf(topics)) {
+      RecordSelection.Part part = part(id);
+      OffsetRange range = part.range();
+      report.line(
+          "Partition "
+              + id
+              + ": "
+              + (range.from() == range.to()
+                  ? "no records"
+                  : "offsets %d to %d, %s"
+                      .formatted(range.from(), range.to() - 1, bytes(part.size())))
+              + (part.newestTimestamp() < 0 ? "" : ", up to " + time(part.newestTimestamp()))
+              + (part.isCut() ? ", cut before offset " + range.to() : ""));
+    }
+    groups()
+        .offsets()
+        .forEach(
+            (group, commits) ->
+                report.line(
+                    commits.stream()
+                        .sorted(Comparator.comparing(Commit::id))
+                        .map(commit -> commit.id() + " at " + commit.offset())
+                        .collect(Collectors.joining(", ", "Group " + group + ": ", ""))));
+  }
+}
