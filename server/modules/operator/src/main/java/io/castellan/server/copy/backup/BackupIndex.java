@@ -25,6 +25,7 @@ record BackupIndex(List<Extent> extents, @Nullable Checkpoint checkpoint) {
       long to,
       long minTimestamp,
       long maxTimestamp,
+      long records,
       long firstHole,
       Blob blob) {
     PartitionId id() {
@@ -38,7 +39,16 @@ record BackupIndex(List<Extent> extents, @Nullable Checkpoint checkpoint) {
 
     Extent movedTo(Blob other) {
       return new Extent(
-          topic, partition, generation, from, to, minTimestamp, maxTimestamp, firstHole, other);
+          topic,
+          partition,
+          generation,
+          from,
+          to,
+          minTimestamp,
+          maxTimestamp,
+          records,
+          firstHole,
+          other);
     }
   }
 

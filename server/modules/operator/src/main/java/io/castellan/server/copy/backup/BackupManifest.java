@@ -48,6 +48,7 @@ record BackupManifest(
   /**
    * How a generation began.
    *
+   * @param bytes the source's size when it was last read from its start
    * @param exactFrom the offset by which every record that compaction had removed is superseded
    * @param verified whether it is known to have missed no tombstone
    */

@@ -68,6 +68,7 @@ final class BackupReader implements BatchSource {
     selection = new RecordSelection(store, backup, names.keySet(), untilMs);
     selection.parts().forEach((id, part) -> parts.put(inTarget(id), part));
     indexes = selection.indexes();
+    requireBackup();
   }
 
   /** Returns each partition's range, cut and timestamps, by its name in the target. */
@@ -99,6 +100,7 @@ final class BackupReader implements BatchSource {
   @Override
   public Map<PartitionId, SourceLog> open(
       Map<PartitionId, Long> copyEnds, PartitionFailures failures) throws IOException {
+    selection.noteDamage();
     Map<PartitionId, Long> resumed = new HashMap<>(copyEnds);
     resumed.entrySet().removeIf(each -> each.getValue() == 0 || begun.contains(each.getKey()));
     Map<PartitionId, Long> fingerprints = resumed.isEmpty() ? Map.of() : fingerprints(resumed);

@@ -12,11 +12,13 @@ import io.castellan.server.copy.CopyCursor;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.CopyTail;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
+import io.castellan.server.copy.core.LiveKeys;
 import io.castellan.server.copy.core.OffsetRange;
 import io.castellan.server.copy.core.SourceLog;
 import io.castellan.server.copy.core.TopicSpec;
@@ -127,7 +129,11 @@ final class BackupRun {
               .sorted()
               .toList();
       while (!due.isEmpty()) {
-        due = pass(due, copier, describe);
+        loadKeys(due);
+        var waits =
+            due.stream().collect(Collectors.partitioningBy(id -> partition(id).awaitsKeys()));
+        due = pass(requireNonNull(waits.get(false)), copier, describe);
+        due.addAll(requireNonNull(waits.get(true)));
       }
     }
   }
@@ -157,6 +163,35 @@ final class BackupRun {
                         + " What the source still has is copied again."));
   }
 
+  /** Prepares as many audits as fit into memory. The others wait for a later pass. */
+  private void loadKeys(List<PartitionId> due) throws IOException {
+    long free =
+        PartitionBackup.MAX_AUDITED_RECORDS
+            - due.stream()
+                .map(this::partition)
+                .filter(each -> !each.awaitsKeys())
+                .mapToLong(PartitionBackup::auditedRecords)
+                .sum();
+    Map<PartitionId, LiveKeys> keys = new HashMap<>();
+    Map<PartitionId, StoredLog> logs = new HashMap<>();
+    for (PartitionId id : due) {
+      PartitionBackup partition = partition(id);
+      if (partition.awaitsKeys() && partition.auditedRecords() <= free) {
+        free -= partition.auditedRecords();
+        keys.put(id, new LiveKeys(partition.auditedRecords()));
+        logs.put(id, partition.auditedLog());
+      }
+    }
+    if (!keys.isEmpty()) {
+      ExtentScan stored =
+          writer.scan(
+              logs,
+              (extent, range, batches) ->
+                  requireNonNull(keys.get(extent.id())).add(requireNonNull(batches), range.from()));
+      keys.forEach((id, live) -> partition(id).onKeys(live, stored.found(id)));
+    }
+  }
+
   /** Returns the partitions that need another pass. */
   private List<PartitionId> pass(
       List<PartitionId> due, Copier copier, Function<Set<String>, Map<String, TopicSpec>> describe)
@@ -169,12 +204,14 @@ final class BackupRun {
     for (CopyCursor failed : copier.finish(request.patienceMs)) {
       done.remove(failed);
       asked.remove(failed.id);
+      partitions.remove(failed.id);
       differences.add(
           refusedGaps.getOrDefault(
               failed.id, Kind.RECORDS.of(failed.id.topic(), failed.toString())));
     }
     Set<String> cleaned =
-        due.stream()
+        done.stream()
+            .map(cursor -> cursor.id)
             .filter(id -> partition(id).hasHoles())
             .map(PartitionId::topic)
             .collect(Collectors.toSet());

@@ -311,6 +311,12 @@ final class BackupStore {
       throw new DamageException(missing(first.key()));
     } catch (EOFException e) {
       throw new DamageException(name(first.key()) + " is damaged: it is too short");
+    } catch (IOException e) {
+      // Such as a bad sector, if the store still responds.
+      if (Thread.currentThread().isInterrupted() || list(first.key()).isEmpty()) {
+        throw e;
+      }
+      throw new DamageException(name(first.key()) + " is unreadable (" + e.getMessage() + ")");
     }
   }
 

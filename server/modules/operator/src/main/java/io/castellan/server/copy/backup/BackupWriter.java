@@ -202,6 +202,9 @@ final class BackupWriter {
       }
       for (BackupIndex.Advance each : checkpoint.logs()) {
         StoredTopic topic = topics.get(each.id().topic());
+        if (topic != null && topic.carried() && !retired.contains(each.id().topic())) {
+          return false; // Its extents would reach beyond the log that this backup takes over.
+        }
         if (topic != null
             && !topic.carried()
             && topic.since() == each.since()
@@ -260,6 +263,7 @@ final class BackupWriter {
                 chunk.to(),
                 chunk.minTimestamp(),
                 chunk.maxTimestamp(),
+                chunk.records(),
                 chunk.firstHole(),
                 blob));
     addedBytes += packer.size() - before;
@@ -303,9 +307,23 @@ final class BackupWriter {
   /** Stores what is buffered, and reads back what the store has of this backup's logs. */
   ExtentScan scan() throws IOException {
     closeIndex(null);
+    return new ExtentScan(store, indexes(), BackupManifest.logsOf(topics));
+  }
+
+  /** Writes a checkpoint, and reads all that the store has of some logs. */
+  ExtentScan scan(Map<PartitionId, StoredLog> logs, ExtentScan.Visitor visitor) throws IOException {
+    if (packer != null) {
+      closeIndex(checkpoint());
+    }
+    var scan = new ExtentScan(store, Set.of(), indexes(), logs, visitor);
+    scan.damagedObjects().forEach(store::noteDamage);
+    return scan;
+  }
+
+  private List<String> indexes() {
     List<String> indexes = new ArrayList<>(parent == null ? List.of() : parent.indexes());
     indexes.addAll(ownIndexes);
-    return new ExtentScan(store, indexes, BackupManifest.logsOf(topics));
+    return indexes;
   }
 
   BackupManifest finish(

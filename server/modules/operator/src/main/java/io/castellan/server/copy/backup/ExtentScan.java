@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,7 +51,12 @@ final class ExtentScan {
     final StoredLog log;
     final List<Loss> losses = new ArrayList<>();
     long size;
+    long records;
     int indexes;
+
+    /** Whether a failed run has left extents beyond its end, so that it cannot be continued. */
+    boolean hasStrays;
+
     private long next;
     private String lastIndex = "";
 
@@ -66,6 +72,7 @@ final class ExtentScan {
   private final Map<PartitionId, Found> logs = new HashMap<>();
   private final Set<String> needed = new LinkedHashSet<>();
   private final Set<String> unreadable = new HashSet<>();
+  private final Set<String> damagedObjects = new TreeSet<>();
   private String indexDamage = "the manifest that listed them is missing";
 
   ExtentScan(BackupStore store, List<String> indexes, Map<PartitionId, StoredLog> wanted)
@@ -104,6 +111,12 @@ final class ExtentScan {
 
   private void scan(String id) throws IOException, InvalidRecordException {
     BackupStore.OpenIndex index = store.index(id);
+    for (Extent extent : index.content().extents()) {
+      Found found = logs.get(extent.id());
+      if (found != null && extent.generation() == found.log.base().generation()) {
+        found.hasStrays |= extent.to() > found.log.end();
+      }
+    }
     for (List<Extent> object :
         BackupIndex.byObject(index.content().extents().stream().filter(this::isDue))) {
       boolean isTrusted = trusted.contains(object.get(0).blob().key());
@@ -117,6 +130,9 @@ final class ExtentScan {
           && store.isOutdated(index)) {
         scan(id);
         return;
+      }
+      if (loaded.values().stream().anyMatch(each -> each.damage() != null)) {
+        damagedObjects.add(object.get(0).blob().key());
       }
       for (Extent extent : object) {
         add(id, extent, loaded.get(extent));
@@ -144,6 +160,7 @@ final class ExtentScan {
     visitor.visit(
         extent, new OffsetRange(found.next, to), loaded == null ? null : loaded.batches());
     found.next = to;
+    found.records += extent.records();
     found.size += extent.blob().length();
     found.indexes += index.equals(found.lastIndex) ? 0 : 1;
     found.lastIndex = index;
@@ -161,6 +178,10 @@ final class ExtentScan {
 
   Found found(PartitionId id) {
     return requireNonNull(logs.get(id));
+  }
+
+  Set<String> damagedObjects() {
+    return damagedObjects;
   }
 
   List<Loss> losses() {

@@ -74,6 +74,7 @@ record LegacyManifest(
         range.to,
         -1,
         range.maxTimestamp,
+        range.to - range.from,
         -1,
         range.blob);
   }

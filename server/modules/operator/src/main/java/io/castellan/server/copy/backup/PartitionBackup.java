@@ -6,6 +6,7 @@ import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.CopyTail;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
+import io.castellan.server.copy.core.LiveKeys;
 import io.castellan.server.copy.core.OffsetRange;
 import io.castellan.server.copy.core.SourceLog;
 import io.castellan.server.copy.core.TopicSpec;
@@ -29,15 +30,22 @@ import org.jspecify.annotations.Nullable;
  *   <li>A base misses a tombstone only if the cleaner removed a record that the base had read, and
  *       {@code delete.retention.ms} later the tombstone. If the base took that long, a recount
  *       shows whether the source still has all those records. Otherwise the base is read again.
+ *   <li>If every key that is live in the old generation occurs in the new base, the old one has
+ *       missed no tombstone. So a base is first read as an <i>audit</i>, which stores only the new
+ *       offsets, in the old generation. It is read again and stored whole if a key is left over, or
+ *       if the source has less than half of the old generation.
  * </ul>
  *
  * <p>The passes are limited. A base that is not exact by then says so.
  */
 final class PartitionBackup {
-  private static final int MAX_BASES = 3;
+  /** The most records whose keys are in memory for audits, in all partitions together. */
+  static final int MAX_AUDITED_RECORDS = 16_000_000;
+
+  private static final int MAX_BASES = 4;
   private static final int MAX_PASSES_PER_BASE = 6;
 
-  /** A compacted partition gets a new base once it has doubled and has this size. */
+  /** A compacted partition is audited once it has doubled and has this size. */
   private static final long MIN_REBASE_BYTES = 16 << 10;
 
   private static final long MAX_BASE_AGE_MS = TimeUnit.DAYS.toMillis(30);
@@ -69,6 +77,10 @@ final class PartitionBackup {
   private Phase phase = Phase.INCREMENT;
   private StoredLog log = StoredLog.EMPTY;
   private boolean needsBase;
+  private boolean mayAudit;
+  private long storedRecords;
+  private long storedBytes;
+  private @Nullable Audit audit;
   private long damagedTo;
 
   /** Every offset before this one has been read by some backup, or -1 if none has begun. */
@@ -82,9 +94,13 @@ final class PartitionBackup {
   private int bases;
   private Attempt attempt = new Attempt();
 
+  /** The old generation, with its size and the keys that the source has not shown yet. */
+  private record Audit(StoredLog old, long size, LiveKeys unseen) {}
+
   /** The progress of one base. */
   private static final class Attempt {
     long generation;
+    long timeMs;
     long beganAtMs;
     long size;
     long records;
@@ -121,7 +137,10 @@ final class PartitionBackup {
       log = stored.log;
       reached = log.end();
       damagedTo = stored.losses.stream().mapToLong(ExtentScan.Loss::to).max().orElse(0);
+      storedRecords = stored.records;
       needsBase = isFull || isDueForBase(stored);
+      mayAudit = isCompacted && !needsBase;
+      storedBytes = stored.size;
     }
   }
 
@@ -138,12 +157,12 @@ final class PartitionBackup {
 
   private boolean isDueForBase(ExtentScan.Found stored) {
     BackupManifest.Base base = log.base();
-    boolean hasDoubled = stored.size > Math.max(2 * base.bytes(), MIN_REBASE_BYTES);
+
     boolean isOld =
-        stored.size > base.bytes()
-            && Math.abs(clock.wallClockMs() - base.timeMs()) > MAX_BASE_AGE_MS;
+        stored.size > base.bytes() && Math.abs(writer.timeMs() - base.timeMs()) > MAX_BASE_AGE_MS;
     return base.exactFrom() == BackupManifest.Base.NEVER_EXACT
-        || (isCompacted && (!base.verified() || hasDoubled || isOld))
+        || stored.hasStrays
+        || (isCompacted && (!base.verified() || isOld))
         || (stored.indexes > MAX_SMALL_PIECES && stored.size < stored.indexes * SMALL_PIECE_BYTES);
   }
 
@@ -160,14 +179,40 @@ final class PartitionBackup {
             Long.parseLong(spec.config().getOrDefault("delete.retention.ms", "0").strip()));
   }
 
+  /** Returns whether the next pass should be an audit, which needs {@link #onKeys} first. */
+  boolean awaitsKeys() {
+    return mayAudit
+        && needsBase
+        && passEnd >= 0
+        && storedRecords <= MAX_AUDITED_RECORDS
+        && start() < log.end();
+  }
+
+  /** Returns for how many records it has or awaits keys. */
+  int auditedRecords() {
+    return audit != null || awaitsKeys() ? (int) storedRecords : 0;
+  }
+
+  StoredLog auditedLog() {
+    return log.between(start(), log.end());
+  }
+
+  void onKeys(LiveKeys keys, ExtentScan.Found stored) {
+    mayAudit = false;
+    audit = stored.losses.isEmpty() ? new Audit(stored.log, stored.size, keys) : null;
+  }
+
   /** Takes an unused generation, in case this pass begins a base. */
   void beginPass(long generation) {
     if (phase == Phase.INCREMENT ? isFirst || (needsBase && passEnd >= 0) : needsBase) {
+      audit = phase == Phase.INCREMENT ? audit : null;
+      mayAudit = false;
       phase = Phase.BASE;
       needsBase = false;
       bases++;
       attempt = new Attempt();
-      attempt.generation = generation;
+      attempt.generation = audit == null ? generation : log.base().generation();
+      attempt.timeMs = audit == null ? writer.timeMs() : log.base().timeMs();
       attempt.beganAtMs = clock.monotonicMs();
       log = StoredLog.EMPTY;
     }
@@ -207,7 +252,10 @@ final class PartitionBackup {
     sourceStart = source.start();
     passEnd = passEnd < 0 ? stable : passEnd;
     reached = reached < 0 ? reached : Math.max(reached, sourceStart);
-    needsBase |= phase == Phase.INCREMENT && damagedTo > sourceStart;
+    if (phase == Phase.INCREMENT && damagedTo > sourceStart) {
+      needsBase = true;
+      mayAudit = false;
+    }
     // Only the first pass waits for an open transaction.
     boolean isFirstPass =
         phase == Phase.INCREMENT || (isFirst && bases == 1 && attempt.passes == 0);
@@ -217,7 +265,10 @@ final class PartitionBackup {
   }
 
   OffsetRange nextRead(OffsetRange wanted) {
-    long border = phase == Phase.INCREMENT ? log.base().exactFrom() : earlierEnd;
+    long border =
+        phase == Phase.INCREMENT
+            ? log.base().exactFrom()
+            : audit == null ? earlierEnd : audit.old.end();
     return wanted.from() < border && border < wanted.to()
         ? new OffsetRange(wanted.from(), border)
         : wanted;
@@ -243,6 +294,7 @@ final class PartitionBackup {
             : read;
     // Below exactFrom, this resumes the base of a topic that has holes but is no longer compacted.
     needsBase |= phase == Phase.INCREMENT && chunk.firstHole() >= log.base().exactFrom();
+    needsBase |= isMostlyObsolete(chunk.from());
     if (needsBase) {
       return false;
     }
@@ -256,7 +308,14 @@ final class PartitionBackup {
       attempt.isVerified = false;
     }
     attempt.records += chunk.records();
-    attempt.size += writer.append(id, base().generation(), chunk);
+    storedRecords += phase == Phase.INCREMENT ? chunk.records() : 0;
+    if (audit != null) {
+      audit.unseen.removeAll(chunk.batches());
+    }
+    attempt.size +=
+        audit != null && chunk.to() <= audit.old.end()
+            ? chunk.batches().readableBytes()
+            : writer.append(id, base().generation(), chunk);
     advance(chunk.to(), fingerprint);
     if (phase == Phase.INCREMENT || isFirst) {
       writer.setLog(id, log); // Otherwise the old generation stays until the new one is whole.
@@ -264,20 +323,23 @@ final class PartitionBackup {
     return true;
   }
 
+  private boolean isMostlyObsolete(long readTo) {
+    return audit != null && readTo >= audit.old.end() && 2 * attempt.size < audit.size;
+  }
+
   private BackupManifest.Base base() {
     return phase == Phase.INCREMENT
         ? log.base()
         : new BackupManifest.Base(
             attempt.generation,
-            writer.timeMs(),
+            attempt.timeMs,
             attempt.size,
             attempt.exactFrom,
             attempt.isVerified);
   }
 
   private void advance(long end, long fingerprint) {
-    log =
-        new StoredLog(Math.max(log.start(), Math.min(sourceStart, end)), end, fingerprint, base());
+    log = new StoredLog(Math.max(log.start(), Math.min(start(), end)), end, fingerprint, base());
     reached = Math.max(reached, end);
   }
 
@@ -288,7 +350,7 @@ final class PartitionBackup {
 
   /** Returns the highest start that any leader has reported. */
   long start() {
-    return Math.max(sourceStart, log.start());
+    return Math.max(Math.max(sourceStart, log.start()), audit == null ? 0 : audit.old.start());
   }
 
   boolean isRecounting() {
@@ -299,15 +361,31 @@ final class PartitionBackup {
   boolean endPass() {
     boolean goesOn =
         switch (phase) {
-          case INCREMENT -> needsBase;
-          case BASE -> hasHoles() && endPassOfBase();
+          case INCREMENT -> endIncrement();
+          case BASE -> needsBase || failsAudit() || (hasHoles() && endPassOfBase());
           case RECOUNT -> endRecount();
         };
     if (!goesOn) {
       advance(log.end(), log.fingerprint());
       writer.setLog(id, log);
+      audit = null;
     }
     return goesOn;
+  }
+
+  private boolean endIncrement() {
+    needsBase |=
+        isCompacted
+            && storedBytes + attempt.size > Math.max(2 * log.base().bytes(), MIN_REBASE_BYTES);
+    return needsBase;
+  }
+
+  private boolean failsAudit() {
+    needsBase =
+        audit != null
+            && !attempt.passHasHole
+            && (!audit.unseen.isEmpty() || isMostlyObsolete(log.end()));
+    return needsBase;
   }
 
   private boolean endPassOfBase() {

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,6 +128,7 @@ final class RecordSelection {
   private final Set<String> trusted;
   private final Map<PartitionId, Part> parts = new TreeMap<>();
   private final Set<String> indexes = new LinkedHashSet<>();
+  private final Set<String> damagedObjects = new TreeSet<>();
   private final String advice;
 
   RecordSelection(BackupStore store, BackupManifest backup, Set<String> topics, long untilMs)
@@ -199,6 +201,7 @@ final class RecordSelection {
         });
     var scan = new ExtentScan(store, trusted, manifest.indexes(), logs, new Cutter(some, piece));
     indexes.addAll(scan.neededIndexes());
+    damagedObjects.addAll(scan.damagedObjects());
     for (ExtentScan.Loss loss : scan.losses()) {
       Part part = requireNonNull(some.get(loss.id()));
       if (loss.from() < part.cut) {
@@ -260,6 +263,12 @@ final class RecordSelection {
   /** Returns the partitions by their names in the backup. */
   Map<PartitionId, Part> parts() {
     return parts;
+  }
+
+  /** Records the damage that it has met, which a dry run does not. */
+  void noteDamage() {
+    damagedObjects.forEach(store::noteDamage);
+    damagedObjects.clear();
   }
 
   List<String> indexes() {
