@@ -27,6 +27,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads groups' committed offsets, and commits them in a target. Their leader epochs are left out,
@@ -34,6 +35,7 @@ import java.util.stream.Stream;
  */
 public final class GroupOffsetCopier {
   private static final int GROUPS_IN_FLIGHT = 50;
+  private static final int GROUPS_PER_REQUEST = 100;
 
   /** One committed offset. */
   public record Commit(String topic, int partition, long offset, String metadata) {
@@ -76,10 +78,12 @@ public final class GroupOffsetCopier {
                 .filter(group -> !group.isShareGroup())
                 .map(GroupListing::id)
                 .toList();
-        forEach(
+        fetch(
+            client,
+            broker.nodeId(),
             ids,
-            id -> client.sendAsync(broker.nodeId(), fetch(id, topics), false),
-            groups::put,
+            topics,
+            found -> groups.put(found.group(), commits(found, topics, onFailure)),
             onFailure);
       } catch (ClusterException e) {
         onFailure.accept(e.getMessage());
@@ -89,21 +93,69 @@ public final class GroupOffsetCopier {
     return groups;
   }
 
-  private static KafkaCall<?, List<Commit>> fetch(String group, Predicate<String> topics) {
-    return OffsetCalls.fetch(group)
-        .map(
-            found -> {
-              found.error().check("fetch the offsets of group " + group);
-              List<Commit> commits = new ArrayList<>();
-              found
-                  .offsets()
-                  .forEach(
-                      (id, at) ->
-                          commits.add(
-                              new Commit(id.topic(), id.partition(), at.offset(), at.metadata())));
-              commits.removeIf(commit -> !topics.test(commit.topic));
-              return commits;
-            });
+  private static void fetch(
+      ClusterClient client,
+      int broker,
+      List<String> groups,
+      Predicate<String> topics,
+      Consumer<OffsetCalls.FetchedOffsets> onResult,
+      Consumer<String> onFailure) {
+    try {
+      for (List<String> some : RequestBatches.of(groups, GROUPS_PER_REQUEST)) {
+        client.send(broker, OffsetCalls.fetchAll(some)).forEach(onResult);
+      }
+    } catch (ClusterException e) {
+      if (e.error() != ErrorCode.UNSUPPORTED_VERSION) {
+        throw e;
+      }
+      var partitions = partitionsToName(client, topics);
+      forEach(
+          groups,
+          group -> client.sendAsync(broker, OffsetCalls.fetch(group, partitions), false),
+          (group, found) -> onResult.accept(found),
+          onFailure);
+    }
+  }
+
+  /**
+   * Event Hubs is reported not to list the offsets of a group without members, so it is asked for
+   * each partition as a consumer would. Returns null for other clusters.
+   */
+  private static @Nullable Map<String, List<Integer>> partitionsToName(
+      ClusterClient client, Predicate<String> topics) {
+    var chosen =
+        client.allMetadata().topics().stream()
+            .filter(topic -> topics.test(String.valueOf(topic.name())))
+            .toList();
+    return chosen.stream().noneMatch(ClusterTopics::hidesReplicas)
+        ? null
+        : chosen.stream()
+            .collect(
+                Collectors.toMap(
+                    topic -> String.valueOf(topic.name()),
+                    topic ->
+                        topic.partitions().stream().map(each -> each.partitionIndex()).toList()));
+  }
+
+  private static List<Commit> commits(
+      OffsetCalls.FetchedOffsets found, Predicate<String> topics, Consumer<String> onFailure) {
+    found.failures().keySet().removeIf(id -> !topics.test(id.topic()));
+    AdminError error =
+        found
+            .error()
+            .or(AdminError.first(found.failures()))
+            .ignoring(ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+    if (error.failed()) {
+      onFailure.accept(error.describe("fetch the offsets of group " + found.group()));
+    }
+    List<Commit> commits = new ArrayList<>();
+    found
+        .offsets()
+        .forEach(
+            (id, at) ->
+                commits.add(new Commit(id.topic(), id.partition(), at.offset(), at.metadata())));
+    commits.removeIf(commit -> !topics.test(commit.topic));
+    return commits;
   }
 
   /**
@@ -135,13 +187,7 @@ public final class GroupOffsetCopier {
                         ends,
                         isFinal)));
     changes.values().removeIf(Map::isEmpty);
-    Map<String, Integer> coordinators = new TreeMap<>();
-    int broker = target.liveBrokers().stream().findFirst().orElse(-1);
-    forEach(
-        changes.keySet(),
-        group -> target.sendAsync(broker, findCoordinator(group), false),
-        coordinators::put,
-        failures::add);
+    Map<String, Integer> coordinators = coordinators(changes.keySet(), failures::add);
     forEach(
         coordinators.keySet(),
         group ->
@@ -218,9 +264,24 @@ public final class GroupOffsetCopier {
     return changes;
   }
 
-  private static KafkaCall<?, Integer> findCoordinator(String group) {
-    return GroupCalls.coordinator(group)
-        .map(id -> id.orThrow("find the coordinator of group " + group + " in the target"));
+  private Map<String, Integer> coordinators(Set<String> groups, Consumer<String> onFailure) {
+    Map<String, Integer> coordinators = new TreeMap<>();
+    for (List<String> some : RequestBatches.of(groups, GROUPS_PER_REQUEST)) {
+      target
+          .sendToAnyBroker(GroupCalls.coordinators(some))
+          .forEach(
+              (group, found) -> {
+                if (found.error().failed()) {
+                  onFailure.accept(
+                      found
+                          .error()
+                          .describe("find the coordinator of group " + group + " in the target"));
+                } else {
+                  coordinators.put(group, found.value());
+                }
+              });
+    }
+    return coordinators;
   }
 
   private static KafkaCall<?, ErrorCode> commit(String group, Map<PartitionId, Commit> commits) {

@@ -9,7 +9,9 @@ import io.castellan.kafka.protocol.message.ShareGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The calls that find, describe and delete groups. Those for a group go to its coordinator. */
 public final class GroupCalls {
@@ -38,6 +40,24 @@ public final class GroupCalls {
     return KafkaCall.of(request, FindCoordinator.Response.class)
         .versions(1, 3)
         .map(response -> AdminResult.of(response.nodeId(), response.errorCode(), null));
+  }
+
+  /** Like {@link #coordinator} for several groups, which needs Kafka 3.0 (KIP-699). */
+  public static KafkaCall<?, Map<String, AdminResult<Integer>>> coordinators(List<String> groups) {
+    return KafkaCall.of(
+            new FindCoordinator.Request("", GROUP_KEY, groups), FindCoordinator.Response.class)
+        .since(4)
+        .map(
+            response -> {
+              Map<String, AdminResult<Integer>> found = new HashMap<>();
+              response
+                  .coordinators()
+                  .forEach(
+                      each ->
+                          found.put(
+                              each.key(), AdminResult.of(each.nodeId(), each.errorCode(), null)));
+              return found;
+            });
   }
 
   public static KafkaCall<?, List<DescribeGroups.Response.DescribedGroup>> describeClassic(

@@ -67,7 +67,19 @@ public final class OffsetCalls {
   private OffsetCalls() {}
 
   public static KafkaCall<?, FetchedOffsets> fetch(String group) {
-    var request = new OffsetFetch.Request(group, null, List.of(), false);
+    return fetch(group, null);
+  }
+
+  /** Fetches a group's offsets in some partitions, by topic, or for null in all. */
+  public static KafkaCall<?, FetchedOffsets> fetch(
+      String group, @Nullable Map<String, List<Integer>> partitions) {
+    var topics =
+        partitions == null
+            ? null
+            : partitions.entrySet().stream()
+                .map(each -> new OffsetFetch.Request.Topic(each.getKey(), each.getValue()))
+                .toList();
+    var request = new OffsetFetch.Request(group, topics, List.of(), false);
     return KafkaCall.of(request, OffsetFetch.Response.class)
         .versions(2, BATCH_VERSION - 1)
         .map(
