@@ -272,7 +272,7 @@ public final class RegistryClient {
     }
   }
 
-  private static SchemaText schemaText(JsonNode found) {
+  static SchemaText schemaText(JsonNode found) {
     String type = found.path("schemaType").asText("AVRO");
     if (!found.path("schema").isTextual()
         || Stream.of(SchemaType.values()).noneMatch(known -> known.name().equals(type))) {
@@ -294,7 +294,7 @@ public final class RegistryClient {
             .toList());
   }
 
-  private static String path(Object... segments) {
+  static String path(Object... segments) {
     // A proxy would resolve these, and so reach another path with the console's credentials.
     if (Stream.of(segments).anyMatch(List.of("", ".", "..")::contains)) {
       throw OperationException.badRequest("A subject named \".\" or \"..\" cannot be addressed.");
@@ -302,7 +302,7 @@ public final class RegistryClient {
     return UrlBuilder.path(segments);
   }
 
-  private @Nullable JsonNode find(String path, @Nullable String body) {
+  @Nullable JsonNode find(String path, @Nullable String body) {
     try {
       return call(path, body);
     } catch (OperationException e) {
@@ -317,7 +317,7 @@ public final class RegistryClient {
     return call(body == null ? "GET" : "POST", path, body == null ? "" : body);
   }
 
-  private JsonNode call(String method, String path, String body) {
+  JsonNode call(String method, String path, String body) {
     if (timeLimited && spentNanos > MAX_NANOS) {
       throw OperationException.unavailable("The schema registry took too long for this page.");
     }

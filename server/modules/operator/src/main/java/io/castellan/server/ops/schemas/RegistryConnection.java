@@ -5,6 +5,7 @@ import io.castellan.server.auth.JaasSection;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.HttpApi;
@@ -18,17 +19,17 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** A command's way to a schema registry, from the keys of Confluent's clients. Not thread-safe. */
+/** A command's way to a schema registry, from the keys of Confluent's clients. */
 public final class RegistryConnection {
   public static final String URL_KEY = "schema.registry.url";
 
@@ -37,12 +38,17 @@ public final class RegistryConnection {
   private static final int PROBE_TIMEOUT_MS = 3_000;
   private static final Pattern LISTENER = Pattern.compile("(https?://)?(.*):(\\d+)");
 
-  /** The nodes of one registry, the one that responded last first. */
+  private static final RetryBackoff BACKOFF = new RetryBackoff(200, 5_000);
+  private static final int THROTTLED_ATTEMPTS = 10;
+
   private final List<RemoteRegistry> nodes;
+
+  /** The index of the node that responded last. */
+  private volatile int current;
 
   private final String authorization;
   private final RegistryClient client;
-  private boolean probed;
+  private volatile boolean probed;
 
   /** Creates a connection without sending anything. */
   public RegistryConnection(List<HttpUrl> urls, Map<String, String> properties) {
@@ -58,9 +64,7 @@ public final class RegistryConnection {
                 && own.keySet().stream().anyMatch(key -> key.startsWith("ssl."))
             ? TlsContext.open(KafkaClientSecurityConfig.readTls(own))
             : null;
-    nodes =
-        new ArrayList<>(
-            urls.stream().map(url -> new RemoteRegistry(url, tls, TIMEOUT_MS)).toList());
+    nodes = urls.stream().map(url -> new RemoteRegistry(url, tls, TIMEOUT_MS)).toList();
     properties.forEach(own::putIfAbsent);
     String userInfo = own.getOrDefault("basic.auth.user.info", "");
     if (own.getOrDefault("basic.auth.credentials.source", "").strip().equals("SASL_INHERIT")) {
@@ -155,33 +159,58 @@ public final class RegistryConnection {
     return host.equalsIgnoreCase("localhost") || HttpApi.clientAddress(host).isLoopbackAddress();
   }
 
+  /** Returns a client for another thread. */
+  RegistryClient newClient() {
+    return new RegistryClient(this::send);
+  }
+
+  /** Returns the same client each time, which is not thread-safe. */
   public RegistryClient client() {
     return client;
   }
 
-  /** Moves silent nodes to the end, so that a frozen one does not cost each command a timeout. */
-  private void probe() {
-    for (int left = nodes.size() - 1; left > 0; left--) {
-      RemoteRegistry node = nodes.get(0);
+  /** Passes over silent nodes, so that a frozen one does not cost each command a timeout. */
+  private int firstResponsiveNode() {
+    int index = 0;
+    while (index < nodes.size() - 1) {
+      RemoteRegistry node = nodes.get(index);
       try {
         new RemoteRegistry(node.url(), node.tls(), PROBE_TIMEOUT_MS)
             .call(new HttpApi.Request("GET", "/", authorization, null, ""));
-        return;
+        break;
       } catch (IOException e) {
-        Collections.rotate(nodes, -1);
+        index++;
       }
     }
+    return index;
   }
 
+  /** Waits and repeats a request that exceeds a rate limit, such as Confluent Cloud's. */
   private HttpApi.Response send(String method, String path, String body) {
-    if (!probed) {
-      probed = true;
-      probe();
+    for (int attempts = 1; !Thread.currentThread().isInterrupted(); attempts++) {
+      HttpApi.Response response = sendToAnyNode(method, path, body);
+      if (response.status() != 429 || attempts == THROTTLED_ATTEMPTS) {
+        return response;
+      }
+      try {
+        TimeUnit.MILLISECONDS.sleep(BACKOFF.delayMs(attempts));
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
     }
+    throw OperationException.unavailable("Castellan is shutting down.");
+  }
+
+  private HttpApi.Response sendToAnyNode(String method, String path, String body) {
+    if (!probed) {
+      current = firstResponsiveNode();
+      probed = true;
+    }
+    int node = current;
     for (int left = nodes.size() - 1; ; left--) {
       try {
         HttpApi.Response response =
-            nodes.get(0).call(new HttpApi.Request(method, path, authorization, null, body));
+            nodes.get(node).call(new HttpApi.Request(method, path, authorization, null, body));
         if (response.status() == 401) {
           throw OperationException.unauthenticated(
               "The schema registry at "
@@ -204,13 +233,14 @@ public final class RegistryConnection {
                       : "Check its address, and whether it uses http or https."));
         }
       }
-      Collections.rotate(nodes, -1);
+      node = (node + 1) % nodes.size();
+      current = node;
     }
   }
 
   /** Names the registry, without secrets. */
   @Override
   public String toString() {
-    return nodes.get(0).url().toString();
+    return nodes.get(current).url().toString();
   }
 }
