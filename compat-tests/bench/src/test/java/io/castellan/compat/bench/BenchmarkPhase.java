@@ -128,6 +128,7 @@ enum BenchmarkPhase {
   MIRROR(MirrorBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures a mirror of 10,000 partitions. */
   MIRROR_PARTITIONS(MirrorBenchmark::measureMany, Selection.ONLY_BY_NAME),
+  MIRROR_GROUPS(MirrorBenchmark::measureGroups, Selection.ONLY_BY_NAME),
   /** Compares topic list, produce and consume with Apache's tools. */
   CLI(CommandBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Runs all of the scale benchmarks, which are the SCALE_ constants below. */

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -44,6 +46,7 @@ final class MirrorBenchmark {
   private static final int RECORD_BYTES = 1024;
   private static final int MANY_TOPICS = 100;
   private static final int MANY_PARTITIONS = 100;
+  private static final int GROUPS = 5_000;
   private static final Duration IDLE = Duration.ofSeconds(30);
 
   private MirrorBenchmark() {}
@@ -163,6 +166,54 @@ final class MirrorBenchmark {
         }
       }
       run.add(Map.of(), figures);
+    } catch (ExecutionException | InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Sends one record after another through a mirror, until it has copied 5,000 groups. */
+  static void measureGroups(BenchmarkRun run) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-mirror");
+        var source = BenchmarkMain.startCastellan(workspace);
+        var target = BenchmarkMain.startCastellan(workspace);
+        Admin from = admin(source);
+        Admin to = admin(target);
+        var producer = producer(source)) {
+      List<TopicPartition> all = partitions(TOPIC, PARTITIONS);
+      from.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 1))).all().get();
+      awaitRecords(from, all, 0);
+      var offsets =
+          all.stream().collect(Collectors.toMap(each -> each, each -> new OffsetAndMetadata(0)));
+      for (int i = 0; i < GROUPS; i++) {
+        from.alterConsumerGroupOffsets("g" + i, offsets).all().get();
+      }
+      long startNanos = System.nanoTime();
+      try (ServerProcess mirror = mirror(workspace, source, target, TOPIC)) {
+        awaitRecords(to, all, 0);
+        List<Double> delaysMs = new ArrayList<>();
+        Await.strictly(
+            "the groups",
+            TIMEOUT,
+            () -> {
+              for (int i = 0; i < 10; i++) {
+                producer.send(new ProducerRecord<>(TOPIC, new byte[RECORD_BYTES]));
+                producer.flush();
+                long sentNanos = System.nanoTime();
+                awaitRecords(to, all, delaysMs.size() + 1L);
+                delaysMs.add((System.nanoTime() - sentNanos) / 1e6);
+              }
+              return to.listGroups().valid().get().size() == GROUPS;
+            });
+        Collections.sort(delaysMs);
+        Map<String, Double> figures = new LinkedHashMap<>();
+        figures.put(
+            "Mirror 5k groups: start to all copied, s", (System.nanoTime() - startNanos) / 1e9);
+        figures.put("Mirror 5k groups: median delay, ms", delaysMs.get(delaysMs.size() / 2));
+        figures.put("Mirror 5k groups: longest delay, ms", Collections.max(delaysMs));
+        figures.put("Mirror 5k groups: resident MiB", mirror.usage().residentBytes() / 1048576.0);
+        mirror.kill();
+        run.add(Map.of(), figures);
+      }
     } catch (ExecutionException | InterruptedException e) {
       throw new IllegalStateException(e);
     }

@@ -96,7 +96,7 @@ public final class ClusterLogs {
     return requireNonNull(leaders.get(id));
   }
 
-  Map<Integer, List<PartitionId>> byLeader(Collection<PartitionId> ids) {
+  public Map<Integer, List<PartitionId>> byLeader(Collection<PartitionId> ids) {
     return ids.stream().collect(Collectors.groupingBy(id -> leader(id).brokerId));
   }
 

@@ -95,7 +95,7 @@ public final class Copier {
     return copiedBytes.get();
   }
 
-  /** Returns the acknowledged ends of the copies that agree with their source. */
+  /** Returns the acknowledged ends of the copies that agree with their source. Thread-safe. */
   public Map<PartitionId, Long> ends() {
     return cursors().stream()
         .filter(cursor -> cursor.copied >= 0 && cursor.state != State.STOPPED)
@@ -215,7 +215,8 @@ public final class Copier {
     cursor.copied = tail.end();
     cursor.written = tail.end();
     String gap = tail.gap(log);
-    if (cursor.conflict != null || (gap != null && !policy.skipsGaps)) {
+    boolean expectsGaps = TopicChoice.isRepartition(cursor.id.topic());
+    if (cursor.conflict != null || (gap != null && !policy.skipsGaps && !expectsGaps)) {
       String cause =
           cursor.conflict != null
               ? cursor.conflict + ". " + policy.remedy
@@ -238,7 +239,9 @@ public final class Copier {
       return;
     }
     if (gap != null) {
-      report.notice("Skipping a gap in " + cursor.id + ": " + gap + ".");
+      if (!expectsGaps) {
+        report.notice("Skipping a gap in " + cursor.id + ": " + gap + ".");
+      }
       gaps.put(cursor.id, ChunkBuilder.gap(tail.end(), log.start()));
     } else if (tail.end() < log.start() && log.start() >= Math.min(cursor.limit, log.stable())) {
       // There is no record to carry the start offset to the copy's replicas.

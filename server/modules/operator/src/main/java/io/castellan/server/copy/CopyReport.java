@@ -12,7 +12,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Prints what a command has to say. Names from a cluster cannot forge lines. */
+/**
+ * Prints what a command has to say. Names from a cluster cannot forge lines. Any thread may print.
+ */
 public final class CopyReport {
   private static final long REPEAT_MS = 600_000;
 
@@ -31,7 +33,7 @@ public final class CopyReport {
   }
 
   /** Prints a sentence, unless it was printed in the last minutes. */
-  public void notice(String sentence) {
+  public synchronized void notice(String sentence) {
     if (Clock.SYSTEM.monotonicMs() - forgottenAtMs > REPEAT_MS) {
       said.clear();
       forgottenAtMs = Clock.SYSTEM.monotonicMs();

@@ -63,6 +63,13 @@ public final class TopicChoice {
     return name.startsWith("__");
   }
 
+  /** Kafka Streams deletes the records of such topics once it has processed them. */
+  public static boolean isRepartition(String name) {
+    return Stream.of(
+            "-repartition", "-subscription-registration-topic", "-subscription-response-topic")
+        .anyMatch(name::endsWith);
+  }
+
   private static Set<String> names(List<String> values) {
     return values.stream()
         .filter(NAMES.asMatchPredicate())

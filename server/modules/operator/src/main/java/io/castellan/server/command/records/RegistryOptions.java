@@ -3,7 +3,6 @@ package io.castellan.server.command.records;
 import io.castellan.server.cli.ClusterOptions;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.Invocation;
-import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.kafkaclient.ClusterClient;
@@ -85,21 +84,11 @@ final class RegistryOptions {
 
   private @Nullable RegistryConnection search(Invocation call) {
     Map<String, String> properties = target(call).properties();
-    String setting = properties.getOrDefault(RegistryConnection.URL_KEY, "");
-    List<HttpUrl> saved =
-        setting.isBlank()
-            ? List.of()
-            : RegistryConnection.parseUrls(RegistryConnection.URL_KEY, setting);
-    List<HttpUrl> given = givenUrls();
-    if (!given.isEmpty()) {
-      // The login of a profile that the command line does not name goes only to that profile's
-      // registry.
-      boolean trusted =
-          target(call).source() != ClusterTarget.Source.AMBIENT || saved.containsAll(given);
-      return new RegistryConnection(given, trusted ? properties : Map.of());
-    } else if (!saved.isEmpty()) {
-      var connection = new RegistryConnection(saved, properties);
-      if (cluster == null) {
+    var connection =
+        RegistryConnection.of(
+            givenUrls(), properties, target(call).source() == ClusterTarget.Source.AMBIENT);
+    if (connection != null) {
+      if (urls == null && cluster == null) {
         call.terminal().notice("using the schema registry " + connection);
       }
       return connection;
@@ -112,12 +101,6 @@ final class RegistryOptions {
   }
 
   private List<HttpUrl> givenUrls() {
-    List<HttpUrl> given = urls == null ? List.of() : RegistryConnection.parseUrls(OPTION, urls);
-    if (given.stream().anyMatch(url -> url.userInfo() != null)) {
-      throw new ConfigException(
-          OPTION
-              + " must not have a password, which other users could see. Set basic.auth.user.info in the profile");
-    }
-    return given;
+    return RegistryConnection.parseOption(OPTION, urls);
   }
 }

@@ -106,6 +106,7 @@ public final class BackupTool implements CopyContext.Action {
     ClusterClient client = servers.kafka("Source", context);
     ClusterTopics found = ClusterTopics.describe(client, chosen);
     List<Difference> differences = missing(found);
+    differences.addAll(found.unknownConfigs());
     var writer =
         new BackupWriter(
             backups, found, chosen, Clock.SYSTEM.wallClockMs(), BackupWriter.Sizes.DEFAULT, report);

@@ -13,15 +13,16 @@ import io.castellan.server.copy.ClusterTopics;
 import io.castellan.server.copy.Copier;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
-import io.castellan.server.copy.GroupOffsetCopier;
 import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TargetTopics;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
-import io.castellan.server.lane.Clock;
+import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.net.BlockingTaskThreadPools;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -31,22 +32,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a copier between two clusters, and now and then brings everything but the records up to
- * date.
+ * date. Groups, ACLs and schemas have threads of their own, so that they do not hold up the
+ * records.
  */
 final class Mirror {
-  /**
-   * Records are not copied during an update, so the pause after one is at least this many times as
-   * long.
-   */
-  private static final int REST_FACTOR = 4;
-
-  private static final long MAX_REST_MS = 30_000;
 
   private final MirrorTool options;
   private final CopyReport report;
@@ -54,11 +51,15 @@ final class Mirror {
   private final ClusterClient source;
   private final ClusterClient target;
   private final TargetTopics targetTopics;
-  private final GroupOffsetCopier groups;
+  private final List<PeriodicUpdate> updates = new ArrayList<>();
+  private final @Nullable PeriodicUpdate schemaUpdate;
   private final Copier copier;
   private final MirrorMetrics metrics;
-  private final Map<String, TopicSpec> followed = new TreeMap<>();
+
   private final Set<String> promoted = new HashSet<>();
+
+  /** Replaced and never changed, because the groups' thread reads it. */
+  private volatile Map<String, TopicSpec> followed = Map.of();
 
   /**
    * Whether a topic is refused that cannot be one which was promoted before this process started.
@@ -68,11 +69,9 @@ final class Mirror {
   Mirror(MirrorTool options, CopyContext context) throws IOException {
     this.options = options;
     report = context.report();
-    chosen =
-        options
-            .topics
-            .filter(name -> TopicChoice.isInternal(name) || name.equals(TopicChoice.SCHEMAS))
-            .or(name -> options.schemas && name.equals(TopicChoice.SCHEMAS));
+    Predicate<String> named =
+        options.topics.filter(
+            name -> TopicChoice.isInternal(name) || name.equals(TopicChoice.SCHEMAS));
     long rate = options.rate.bytesPerSecond();
     source = options.clusters.source(context);
     target = options.clusters.target(context);
@@ -83,10 +82,12 @@ final class Mirror {
       throw new ConfigException("--from and --to are the same cluster, " + sourceId);
     }
     targetTopics = new TargetTopics(target, options.target, options.takesEmpty, report);
-    groups = new GroupOffsetCopier(target, report);
+    MirrorSchemas schemas = options.clusters.schemas(source, target);
+    boolean usesApi = (options.schemas || schemas.from().isGiven()) && schemas.usesApi();
+    chosen = named.or(name -> options.schemas && !usesApi && name.equals(TopicChoice.SCHEMAS));
     copier =
         new Copier(
-            new ClusterSource(source, followed::get, rate, context.resources()),
+            new ClusterSource(source, name -> followed.get(name), rate, context.resources()),
             new ClusterSink(target, targetTopics::mark),
             new Copier.Policy(
                 true,
@@ -94,10 +95,56 @@ final class Mirror {
                 rate,
                 "Delete the target's topic to copy it again, or keep it with promote --force."),
             report);
-    metrics = new MirrorMetrics(copier);
+    scheduleUpdates(context.resources());
+    if (usesApi) {
+      context.call().terminal().notice("Target's registry: " + schemas.to().requireTarget(target));
+    }
+    schemaUpdate =
+        usesApi
+            ? schedule(
+                () -> schemas.copy(report).stream().map(Difference::text).toList(),
+                thread("schemas"),
+                0)
+            : null;
+    updates.forEach(context.resources()::add);
+    metrics = new MirrorMetrics(copier, updates);
     if (options.metrics != null) {
       metrics.serve(options.metrics, context);
     }
+  }
+
+  private void scheduleUpdates(Closer resources) {
+    schedule(this::update, Runnable::run, intervalMs());
+    ClusterClient from = resources.add(source.copy());
+    ClusterClient to = resources.add(target.copy());
+    var groups = new GroupFollower(from, to, copier, report);
+    schedule(
+        () -> groups.update(followed, options.topics.isEverything()),
+        thread("groups"),
+        intervalMs());
+    if (options.acls) {
+      schedule(
+          () -> {
+            copyAcls(from, to);
+            return List.of();
+          },
+          thread("acls"),
+          intervalMs());
+    }
+  }
+
+  private PeriodicUpdate schedule(PeriodicUpdate.Task task, Executor executor, long delayMs) {
+    var update = new PeriodicUpdate(task, executor, delayMs, intervalMs(), report);
+    updates.add(update);
+    return update;
+  }
+
+  private static Executor thread(String name) {
+    return BlockingTaskThreadPools.pool("mirror-" + name, 1);
+  }
+
+  private long intervalMs() {
+    return Math.round(1000 * options.intervalSeconds);
   }
 
   private static boolean sharesTopicsOrBrokers(Metadata.Response one, Metadata.Response other) {
@@ -108,47 +155,42 @@ final class Mirror {
 
   /** Returns true when the last topic has been promoted, or false at once if all are refused. */
   boolean follow() throws IOException, InterruptedException {
-    copyAcls();
+    if (options.acls) {
+      copyAcls(source, target);
+    }
     updateTopics();
+    if (options.schemas
+        && schemaUpdate == null
+        && source.metadata(List.of(TopicChoice.SCHEMAS)).topics().stream()
+            .allMatch(topic -> topic.partitions().isEmpty())) {
+      report.line(
+          "The source has no topic _schemas. If its registry is elsewhere, add --from-schema-registry.");
+    }
     if (followed.isEmpty() && metrics.refusedTopics > 0) {
       return false;
     }
     if (followed.isEmpty()) {
       report.line("The source has no such topic that this user may describe. Waiting for one.");
     }
-    long intervalMs = Math.round(1000 * options.intervalSeconds);
-    long updateAtMs = Clock.SYSTEM.monotonicMs() + intervalMs;
+
     while (!followed.isEmpty() || promoted.isEmpty() || awaitsTopics) {
       copier.step();
-      long startMs = Clock.SYSTEM.monotonicMs();
-      if (startMs >= updateAtMs) {
-        update();
-        long endMs = Clock.SYSTEM.monotonicMs();
-        updateAtMs =
-            endMs + Math.max(intervalMs, Math.min(MAX_REST_MS, REST_FACTOR * (endMs - startMs)));
+      for (PeriodicUpdate update : updates) {
+        update.poll();
       }
+    }
+    if (schemaUpdate != null) {
+      schemaUpdate.finish(); // It would leave subjects in the mode IMPORT.
     }
     report.line("All mirrored topics have been promoted.");
     return true;
   }
 
-  private void update() throws InterruptedException {
-    List<String> failures = new ArrayList<>();
-    try {
-      updateTopics();
-      ends(source).forEach(copier::onSourceEnd);
-      ends(target).forEach(copier::onSinkEnd);
-      var offsets =
-          GroupOffsetCopier.read(source, Set.copyOf(followed.keySet())::contains, failures::add);
-      failures.addAll(groups.write(offsets, copier.ends(), false));
-      copyAcls();
-    } catch (ClusterException e) {
-      failures.add(e.getMessage());
-    }
-    failures.stream().limit(1).forEach(failure -> report.notice(failure + " Retrying."));
-    if (failures.isEmpty()) {
-      metrics.updatedAtMs = Clock.SYSTEM.wallClockMs();
-    }
+  private List<String> update() throws InterruptedException {
+    updateTopics();
+    ends(source).forEach(copier::onSourceEnd);
+    ends(target).forEach(copier::onSinkEnd);
+    return List.of();
   }
 
   private Map<PartitionId, Long> ends(ClusterClient cluster) {
@@ -157,10 +199,8 @@ final class Mirror {
     return logs.ends(logs.locate(TopicSpec.partitionsOf(followed), leftToCopier), leftToCopier);
   }
 
-  private void copyAcls() {
-    if (options.acls) {
-      AclCopier.add(target, AclCopier.read(source, chosen, "source"), report);
-    }
+  private void copyAcls(ClusterClient from, ClusterClient to) {
+    AclCopier.add(to, AclCopier.read(from, chosen, "source"), report);
   }
 
   /** A forced promotion must be noticed although the source is down. */
@@ -170,8 +210,9 @@ final class Mirror {
     } catch (ClusterException e) {
       targetTopics.check(followed);
       followed.keySet().stream().filter(targetTopics::isPromoted).forEach(promoted::add);
-      followed.keySet().removeAll(promoted);
-      copier.assign(TopicSpec.partitionsOf(followed));
+      Map<String, TopicSpec> rest = new TreeMap<>(followed);
+      rest.keySet().removeAll(promoted);
+      assign(rest);
       throw e;
     }
   }
@@ -200,13 +241,17 @@ final class Mirror {
     promoted.addAll(released);
     refusals.putAll(found.failures());
     refusals.values().forEach(report::notice);
+    found.unknownConfigs().forEach(each -> report.notice(each.text()));
     metrics.refusedTopics = refusals.size();
     awaitsTopics = !refusals.keySet().stream().allMatch(targetTopics::isOrdinary);
     if (!followed.keySet().equals(wanted.keySet())) {
       report.line("Following " + count(wanted.size(), "topic") + ".");
     }
-    followed.clear();
-    followed.putAll(wanted);
+    assign(wanted);
+  }
+
+  private void assign(Map<String, TopicSpec> topics) {
+    followed = topics;
 
     copier.assign(TopicSpec.partitionsOf(followed));
   }

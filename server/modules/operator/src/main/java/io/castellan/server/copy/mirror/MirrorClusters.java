@@ -1,10 +1,13 @@
 package io.castellan.server.copy.mirror;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.server.cli.ClusterArguments;
 import io.castellan.server.cli.ClusterArguments.Argument;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyContext;
+import io.castellan.server.copy.RegistrySide;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import java.io.IOException;
@@ -45,12 +48,39 @@ final class MirrorClusters {
   @Option(names = "--to-profile", paramLabel = "PROFILE", description = "The same for the target")
   @Nullable String toProfile;
 
+  @Option(
+      names = "--from-schema-registry",
+      paramLabel = "URL",
+      description =
+          "Take the schemas from this registry's API (default: the source's schema.registry.url, if it has no topic _schemas)")
+  @Nullable String fromRegistry;
+
+  @Option(
+      names = "--to-schema-registry",
+      paramLabel = "URL",
+      description =
+          "The registry that gets them (default: the target's schema.registry.url, or that of a broker on this machine)")
+  @Nullable String toRegistry;
+
+  private @Nullable RegistrySide sourceRegistry;
+  private @Nullable RegistrySide targetRegistry;
+
   ClusterClient source(CopyContext context) throws IOException {
-    return context.connect("Source", resolve("--from", from, fromConfig, fromProfile, context));
+    ClusterTarget cluster = resolve("--from", from, fromConfig, fromProfile, context);
+    sourceRegistry = new RegistrySide("--from-schema-registry", fromRegistry, cluster);
+    return context.connect("Source", cluster);
   }
 
   ClusterClient target(CopyContext context) throws IOException {
-    return context.connect("Target", resolve("--to", to, toConfig, toProfile, context));
+    ClusterTarget cluster = resolve("--to", to, toConfig, toProfile, context);
+    targetRegistry = new RegistrySide("--to-schema-registry", toRegistry, cluster);
+    return context.connect("Target", cluster);
+  }
+
+  /** Call it after {@link #source} and {@link #target}, with their clients. */
+  MirrorSchemas schemas(ClusterClient source, ClusterClient target) {
+    return new MirrorSchemas(
+        requireNonNull(sourceRegistry), source, requireNonNull(targetRegistry), target);
   }
 
   /** Neither side has a default, because the current profile could be meant for either. */

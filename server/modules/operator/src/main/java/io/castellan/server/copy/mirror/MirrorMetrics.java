@@ -16,13 +16,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
-/** A mirror's Prometheus metrics. The mirror's thread sets the fields. */
+/** A mirror's Prometheus metrics. The mirror's thread sets the field. */
 final class MirrorMetrics {
   volatile int refusedTopics;
-  volatile long updatedAtMs;
-  private final Copier copier;
 
-  MirrorMetrics(Copier copier) {
+  private final Copier copier;
+  private final List<PeriodicUpdate> updates;
+
+  MirrorMetrics(Copier copier, List<PeriodicUpdate> updates) {
+    this.updates = updates;
     this.copier = copier;
   }
 
@@ -61,7 +63,7 @@ final class MirrorMetrics {
         metric(
             "last_update_seconds",
             "When topics, configs and groups' offsets were last copied without a failure."),
-        () -> updatedAtMs / 1000);
+        () -> updates.stream().mapToLong(PeriodicUpdate::succeededAtMs).min().orElse(0) / 1000);
     context
         .resources()
         .add(

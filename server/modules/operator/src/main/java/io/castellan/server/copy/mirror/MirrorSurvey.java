@@ -57,6 +57,7 @@ final class MirrorSurvey {
 
   private final ClusterClient source;
   private final ClusterClient target;
+  private final MirrorSchemas schemas;
   private final TopicChoice choice;
   private final Map<String, String> overrides;
   private final ClusterTopics present;
@@ -69,10 +70,12 @@ final class MirrorSurvey {
   MirrorSurvey(
       ClusterClient source,
       ClusterClient target,
+      MirrorSchemas schemas,
       TopicChoice choice,
       Map<String, String> overrides) {
     this.source = source;
     this.target = target;
+    this.schemas = schemas;
     this.choice = choice;
     this.overrides = overrides;
     sourceLogs = new ClusterLogs(source, "source");
@@ -123,6 +126,11 @@ final class MirrorSurvey {
     Predicate<String> chosen = choice.filter(TopicChoice::isInternal).or(copies::containsKey);
     ClusterTopics found = ClusterTopics.describe(source, chosen);
     Map<String, TopicSpec> originals = originals(found);
+    differences.addAll(found.unknownConfigs());
+    if (schemas.usesApi()) {
+      found.topics().remove(TopicChoice.SCHEMAS);
+      differences.addAll(schemas.compare());
+    }
     checkUncopied(found.topics());
     Map<PartitionId, OffsetRange> wanted = wantedLogs(originals, logs);
 
@@ -300,8 +308,7 @@ final class MirrorSurvey {
 
   private Difference uncopied(String name) {
     if (name.equals(TopicChoice.SCHEMAS)) {
-      return Kind.SCHEMAS.of(
-          "The target lacks the source's schemas. Run the mirror with --schemas.");
+      return Kind.SCHEMAS.of("The target lacks the source's schemas.");
     }
     String text =
         present.topics().containsKey(name)

@@ -25,7 +25,8 @@ public final class MirrorTool implements CopyContext.Action {
   @Option(
       names = "--schemas",
       arity = "0",
-      description = "Also copy the schema registry's topic, _schemas")
+      description =
+          "Also copy the schemas: the topic _schemas, or else those of the source's schema.registry.url")
   boolean schemas;
 
   @Option(names = "--acls", arity = "0", description = "Also add the source's ACLs to the target's")

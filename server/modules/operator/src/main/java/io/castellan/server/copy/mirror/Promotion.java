@@ -34,9 +34,14 @@ final class Promotion {
 
   private static final Map<Kind, String> ADVICE =
       Map.of(
-          Kind.CONFIG, "If the mirror has --topic-config, give this command the same.",
-          Kind.ACLS, "The mirror copies ACLs with --acls.",
-          Kind.QUOTAS, "promote --quotas adds the quotas that are not set.");
+          Kind.CONFIG,
+          "If the mirror has --topic-config, give this command the same.",
+          Kind.SCHEMAS,
+          "The mirror copies schemas with --schemas.",
+          Kind.ACLS,
+          "The mirror copies ACLs with --acls.",
+          Kind.QUOTAS,
+          "promote --quotas adds the quotas that are not set.");
 
   /** What both commands compare. */
   static final class SurveyOptions {
@@ -125,7 +130,12 @@ final class Promotion {
   }
 
   private MirrorSurvey look() {
-    return new MirrorSurvey(source, target, options.topics, options.overrides);
+    return new MirrorSurvey(
+        source,
+        target,
+        options.clusters.schemas(source, target),
+        options.topics,
+        options.overrides);
   }
 
   private boolean status() {

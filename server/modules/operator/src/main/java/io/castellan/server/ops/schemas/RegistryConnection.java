@@ -94,6 +94,34 @@ public final class RegistryConnection {
     }
   }
 
+  /** Parses an option's URLs, of which there are none for null. */
+  public static List<HttpUrl> parseOption(String option, @Nullable String urls) {
+    List<HttpUrl> given = urls == null ? List.of() : parseUrls(option, urls);
+    if (given.stream().anyMatch(url -> url.userInfo() != null)) {
+      throw new ConfigException(
+          option
+              + " must not have a password, which other users could see. Set basic.auth.user.info in the profile");
+    }
+    return given;
+  }
+
+  /**
+   * Returns the registry of the command line or else of the properties, or null.
+   *
+   * @param isAmbient whether the command line does not name the profile, whose login then goes only
+   *     to its own registry
+   */
+  public static @Nullable RegistryConnection of(
+      List<HttpUrl> given, Map<String, String> properties, boolean isAmbient) {
+    String setting = properties.getOrDefault(URL_KEY, "");
+    List<HttpUrl> saved = setting.isBlank() ? List.of() : parseUrls(URL_KEY, setting);
+    if (!given.isEmpty()) {
+      return new RegistryConnection(
+          given, !isAmbient || saved.containsAll(given) ? properties : Map.of());
+    }
+    return saved.isEmpty() ? null : new RegistryConnection(saved, properties);
+  }
+
   /**
    * Parses URLs with commas between them. An error does not quote them, as they may have a
    * password.
