@@ -38,6 +38,7 @@ public final class ClusterLogs {
   private static final int FETCH_WAIT_MS = 5_000;
 
   private static final int FETCHES_IN_FLIGHT = 64;
+  private static final int THROTTLED_ATTEMPTS = 20;
 
   /** Requests name the epoch, so that no other leader's log is taken for this one's (KIP-320). */
   record Leader(int brokerId, int epoch, Uuid topicId, String origin) {}
@@ -173,7 +174,8 @@ public final class ClusterLogs {
         }
         for (var each : pending.entrySet()) {
           try {
-            fingerprints.put(each.getKey(), ClusterClient.await(each.getValue()));
+            PartitionId id = each.getKey();
+            fingerprints.put(id, unthrottled(each.getValue(), id, requireNonNull(ends.get(id))));
           } catch (ClusterException e) {
             failures.onFailure(each.getKey(), e);
             unreachable = e.error() == ErrorCode.NETWORK_EXCEPTION ? e : unreachable;
@@ -182,6 +184,19 @@ public final class ClusterLogs {
       }
     }
     return fingerprints;
+  }
+
+  /** Needs no pause, because a broker delays the request after a throttled one (KIP-219). */
+  private long unthrottled(CompletableFuture<Long> first, PartitionId id, long end) {
+    for (int attempts = 1; ; attempts++) {
+      try {
+        return ClusterClient.await(attempts == 1 ? first : fingerprint(id, end));
+      } catch (ClusterException e) {
+        if (e.error() != ErrorCode.THROTTLING_QUOTA_EXCEEDED || attempts == THROTTLED_ATTEMPTS) {
+          throw e;
+        }
+      }
+    }
   }
 
   private CompletableFuture<Long> fingerprint(PartitionId id, long end) {

@@ -3,6 +3,7 @@ package io.castellan.server.ops.client;
 import static io.castellan.server.ops.client.KafkaErrorTranslator.translating;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
@@ -153,6 +154,21 @@ public final class KafkaClusterClient implements AutoCloseable {
                 calls,
                 searches,
                 failure -> onFailure.accept(KafkaErrorTranslator.translate(failure).getMessage())));
+  }
+
+  /** Like {@link #sendToEach(Map, Consumer)}, but a broker without the API is just left out. */
+  public <T> Map<Integer, T> sendWhereSupported(
+      Map<Integer, ? extends KafkaCall<?, T>> calls, Consumer<String> onFailure) {
+    return translating(
+        () ->
+            cluster.sendToEach(
+                calls,
+                false,
+                failure -> {
+                  if (failure.error() != ErrorCode.UNSUPPORTED_VERSION) {
+                    onFailure.accept(KafkaErrorTranslator.translate(failure).getMessage());
+                  }
+                }));
   }
 
   /** Sends a request to one broker. It blocks only to look up a broker that is not yet known. */

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 public record LogDirUsage(Map<Integer, List<DescribeLogDirs.Response.Result>> byBroker) {
 
   /**
-   * Sends DescribeLogDirs to the given brokers.
+   * Sends DescribeLogDirs to the given brokers. A service without that API shows no sizes, which is
+   * no failure.
    *
    * @param topics the topics whose replicas to list, or null for all
    * @param onFailure receives the message for each broker that did not respond
@@ -38,7 +39,7 @@ public record LogDirUsage(Map<Integer, List<DescribeLogDirs.Response.Result>> by
             topics == null ? null : topics.stream().flatMap(LogDirUsage::partitions).toList());
     Map<Integer, KafkaCall<?, List<DescribeLogDirs.Response.Result>>> calls = new TreeMap<>();
     brokerIds.forEach(id -> calls.put(id, call.map(DescribeLogDirs.Response::results)));
-    return new LogDirUsage(kafka.sendToEach(calls, onFailure));
+    return new LogDirUsage(kafka.sendWhereSupported(calls, onFailure));
   }
 
   private static Stream<PartitionId> partitions(Metadata.Response.Topic topic) {
