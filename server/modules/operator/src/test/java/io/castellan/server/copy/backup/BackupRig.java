@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -103,7 +104,7 @@ final class BackupRig implements BatchSource {
   /** Backs up these topics, or all. */
   BackupManifest backup(String... names) throws IOException, InterruptedException {
     Predicate<String> chosen = name -> names.length == 0 || List.of(names).contains(name);
-    var found = new ClusterTopics("c", 1, describe(chosen), new TreeMap<>());
+    var found = new ClusterTopics("c", 1, describe(chosen), new TreeMap<>(), new TreeSet<>());
     var writer =
         new BackupWriter(store(), found, chosen, clock.wallClockMs() + skewMs, sizes, report());
     var run =
