@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param deletedTopics those that the backup keeps, and the cluster no longer had
  * @param unread what the backup could not read of all this
+ * @param schemas those from a registry's API
  */
 record BackupExtras(
     Map<String, List<Commit>> groups,
@@ -34,7 +35,8 @@ record BackupExtras(
     List<EntityQuota> quotas,
     List<StoredLogin> users,
     List<String> deletedTopics,
-    List<Difference> unread) {
+    List<Difference> unread,
+    @Nullable Blob schemas) {
   static final BackupExtras NONE = of(ClusterState.NONE, null, List.of(), List.of(), List.of());
 
   /** AMQP's definitions with their feeds' offsets, and the topics that streams have created. */
@@ -71,7 +73,23 @@ record BackupExtras(
         state.quotas(),
         state.users(),
         deletedTopics,
-        unread);
+        unread,
+        null);
+  }
+
+  BackupExtras withSchemas(Blob blob) {
+    return new BackupExtras(
+        groups,
+        acls,
+        amqp,
+        znodes,
+        shareGroups,
+        groupConfigs,
+        quotas,
+        users,
+        deletedTopics,
+        unread,
+        blob);
   }
 
   ClusterState state() {
@@ -81,6 +99,8 @@ record BackupExtras(
 
   /** Returns the blobs that it refers to, all of which its own backup has written. */
   Stream<Blob> blobs() {
-    return Stream.concat(Stream.ofNullable(amqp).map(AmqpPart::definitions), znodes.stream());
+    return Stream.concat(
+        Stream.ofNullable(amqp).map(AmqpPart::definitions),
+        Stream.concat(znodes.stream(), Stream.ofNullable(schemas)));
   }
 }

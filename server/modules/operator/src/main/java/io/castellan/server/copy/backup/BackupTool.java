@@ -1,6 +1,7 @@
 package io.castellan.server.copy.backup;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.Acceptance;
@@ -18,6 +19,8 @@ import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.StoreConfig;
+import io.castellan.server.ops.schemas.RegistrySnapshot;
+import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,7 +108,8 @@ public final class BackupTool implements CopyContext.Action {
     BackupStore backups = store.open(to, context);
     ClusterClient client = servers.kafka("Source", context);
     ClusterTopics found = ClusterTopics.describe(client, chosen);
-    List<Difference> differences = missing(found);
+    boolean readsRegistry = servers.registry().isSource(client);
+    List<Difference> differences = missing(found, readsRegistry);
     differences.addAll(found.unknownConfigs());
     var writer =
         new BackupWriter(
@@ -121,6 +125,13 @@ public final class BackupTool implements CopyContext.Action {
     run.copy(
         new ClusterSource(client, run.copied()::get, request.bytesPerSecond(), context.resources()),
         names -> describe(client, names));
+    // After the records, so that each of them has its schema.
+    RegistrySnapshot schemas = readsRegistry ? servers.registry().read(differences::add) : null;
+    if (schemas != null) {
+      extras = extras.withSchemas(writer.add(Unpooled.wrappedBuffer(schemas.toJson())));
+      report.line(
+          "Read " + count(schemas.versionCount(), "schema version") + " from the registry.");
+    }
     BackupManifest backup = run.finish(extras, differences);
     backup.accepted().forEach(each -> report.notice("Accepted: " + each));
     boolean isComplete = acceptance.settle(backup.differences(), report);
@@ -137,7 +148,7 @@ public final class BackupTool implements CopyContext.Action {
   }
 
   /** Returns the named topics that the cluster lacks, and fails if there is nothing to back up. */
-  private List<Difference> missing(ClusterTopics found) throws IOException {
+  private List<Difference> missing(ClusterTopics found, boolean readsRegistry) throws IOException {
     List<Difference> missing = new ArrayList<>();
     for (String name : topics.named()) {
       if (!found.topics().containsKey(name) && !found.failures().containsKey(name)) {
@@ -146,7 +157,10 @@ public final class BackupTool implements CopyContext.Action {
                 name, "The cluster has no topic " + name + " that this user may describe."));
       }
     }
-    if (found.topics().isEmpty() && servers.amqp == null && servers.zooKeeper == null) {
+    if (found.topics().isEmpty()
+        && !(readsRegistry && topics.isEverything())
+        && servers.amqp == null
+        && servers.zooKeeper == null) {
       throw new IOException(
           Stream.concat(found.failures().values().stream(), missing.stream().map(Difference::text))
               .findFirst()

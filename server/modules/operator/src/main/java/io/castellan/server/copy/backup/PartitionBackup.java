@@ -1,6 +1,7 @@
 package io.castellan.server.copy.backup;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.CopyTail;
@@ -14,7 +15,6 @@ import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -148,13 +148,6 @@ final class PartitionBackup {
     return spec.config().getOrDefault("cleanup.policy", "").contains("compact");
   }
 
-  /** Kafka Streams deletes the records of these topics as soon as it has processed them. */
-  static boolean isRepartition(String topic) {
-    return Stream.of(
-            "-repartition", "-subscription-registration-topic", "-subscription-response-topic")
-        .anyMatch(topic::endsWith);
-  }
-
   private boolean isDueForBase(ExtentScan.Found stored) {
     BackupManifest.Base base = log.base();
 
@@ -226,12 +219,12 @@ final class PartitionBackup {
         : new CopyTail(
             log.end(),
             log.fingerprint(),
-            (phase == Phase.BASE && log.end() == 0) || isRepartition(id.topic()));
+            (phase == Phase.BASE && log.end() == 0) || TopicChoice.isRepartition(id.topic()));
   }
 
   /** Returns what the source has deleted before any backup read it, or null. */
   @Nullable String gap(SourceLog source) {
-    return phase == Phase.RECOUNT || isRepartition(id.topic())
+    return phase == Phase.RECOUNT || TopicChoice.isRepartition(id.topic())
         ? null
         : new CopyTail(reached, CopyTail.UNKNOWN, reached < 0).gap(source);
   }

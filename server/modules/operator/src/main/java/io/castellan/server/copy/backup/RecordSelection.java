@@ -3,6 +3,7 @@ package io.castellan.server.copy.backup;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.backup.BackupIndex.Extent;
 import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
@@ -281,7 +282,7 @@ final class RecordSelection {
         (id, part) -> {
           part.losses.forEach(loss -> found.add(loss.difference()));
           OffsetRange gap = part.gap();
-          if (gap != null && !PartitionBackup.isRepartition(id.topic())) {
+          if (gap != null && !TopicChoice.isRepartition(id.topic())) {
             found.add(
                 Kind.GAP.of(
                     id.topic(),

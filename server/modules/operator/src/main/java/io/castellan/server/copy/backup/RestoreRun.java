@@ -15,6 +15,7 @@ import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TargetTopics;
+import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.TopicMarks;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.CopyTail;
@@ -112,6 +113,8 @@ final class RestoreRun {
 
     long copiedBytes = copyRecords();
     restoreGroups();
+    restoreSchemas(); // Before a producer can take their ids.
+
     TopicMarks.release(client, sound(due).keySet());
     report.line(
         "Restored %s, %s."
@@ -201,6 +204,7 @@ final class RestoreRun {
     if (amqp != null) {
       amqp.print();
     }
+    restoreSchemas();
     differences.addAll(doubts);
     differences.addAll(plan.losses());
     var listed = plan.users().stream().filter(login -> login.credential() == null).toList();
@@ -307,8 +311,7 @@ final class RestoreRun {
           OffsetRange log = requireNonNull(logs.get(id));
           boolean isInUse = !due.containsKey(id.topic());
           boolean mayShrink =
-              expiring.contains(id.topic())
-                  || (isInUse && PartitionBackup.isRepartition(id.topic()));
+              expiring.contains(id.topic()) || (isInUse && TopicChoice.isRepartition(id.topic()));
           return new OffsetRange(
               mayShrink ? log.from() : range.from(), isInUse ? log.to() : range.to());
         });
@@ -353,6 +356,12 @@ final class RestoreRun {
       reader.unread().forEach(cause -> report.notice(cause.text()));
     }
     return found;
+  }
+
+  private void restoreSchemas() {
+    differences.addAll(
+        new SchemaRestore(store, plan, options.servers.registry(), client, report)
+            .run(options.isDryRun));
   }
 
   private void restoreOtherServers() {

@@ -5,6 +5,7 @@ import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyContext;
+import io.castellan.server.copy.RegistrySide;
 import io.castellan.server.kafkaclient.ClusterClient;
 import java.io.IOException;
 import java.util.Map;
@@ -32,6 +33,13 @@ final class ServerOptions {
   @Nullable String zooKeeper;
 
   @Option(
+      names = "--schema-registry",
+      paramLabel = "URL",
+      description =
+          "The registry, for schemas that are not in the topic _schemas (default: the profile's schema.registry.url)")
+  @Nullable String registry;
+
+  @Option(
       names = "--wait",
       paramLabel = "SECONDS",
       description = "How long to retry without progress (default: 120)")
@@ -45,6 +53,8 @@ final class ServerOptions {
       throw new ConfigException("--zookeeper is empty. Is a shell variable not set?");
     }
     target = cluster.resolve(call);
+    registry(); // It refuses a wrong URL.
+
     if (amqp == null && zooKeeper == null) {
       return;
     }
@@ -73,6 +83,10 @@ final class ServerOptions {
 
   ClusterClient kafka(String role, CopyContext context) throws IOException {
     return context.connect(role, Objects.requireNonNull(target));
+  }
+
+  RegistrySide registry() {
+    return new RegistrySide("--schema-registry", registry, Objects.requireNonNull(target));
   }
 
   @Nullable DefinitionsApi amqp() {

@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * All that a registry's API shows. Backups store it as JSON, so the components' names must not
@@ -54,10 +55,38 @@ public record RegistrySnapshot(SortedMap<String, Scope> scopes) {
    */
   public RegistrySnapshot withoutContextModes() {
     SortedMap<String, Scope> changed = new TreeMap<>(scopes);
+    // A registry may show its own mode as that of every subject.
+    boolean isShared = scopes.values().stream().map(Scope::mode).distinct().count() == 1;
     changed.replaceAll(
         (name, scope) ->
-            Contexts.isContext(name) ? new Scope(scope.versions, scope.config, "") : scope);
+            isShared || Contexts.isContext(name)
+                ? new Scope(scope.versions, scope.config, "")
+                : scope);
     return new RegistrySnapshot(changed);
+  }
+
+  /**
+   * Adds the versions of a later snapshot, without its deletions and its changes of settings.
+   *
+   * @param onReplaced gets each subject that has given a version number to another schema since
+   */
+  public RegistrySnapshot withVersionsOf(RegistrySnapshot later, Consumer<String> onReplaced) {
+    SortedMap<String, Scope> merged = new TreeMap<>(scopes);
+    later.scopes.forEach(
+        (name, scope) -> {
+          SortedMap<Integer, ObjectNode> versions = new TreeMap<>(scope(name).versions);
+          scope.versions.forEach(
+              (number, version) -> {
+                ObjectNode own =
+                    versions.putIfAbsent(number, version.deepCopy().without("deleted"));
+                if (own != null && !own.path("id").equals(version.path("id"))) {
+                  onReplaced.accept(name);
+                }
+              });
+          Scope settings = scopes.getOrDefault(name, scope);
+          merged.put(name, new Scope(versions, settings.config, settings.mode));
+        });
+    return new RegistrySnapshot(merged);
   }
 
   Scope scope(String name) {
