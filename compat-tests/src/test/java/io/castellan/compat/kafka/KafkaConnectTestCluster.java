@@ -80,8 +80,14 @@ final class KafkaConnectTestCluster implements AutoCloseable {
 
   /** Starts or restarts the worker with the given port. */
   void start(int port) {
+    start(port, List.of());
+  }
+
+  /** Starts a worker with further lines of config. */
+  void start(int port, List<String> lines) {
     List<String> config = baseConfig(bootstrap, port);
     config.addAll(DISTRIBUTED_CONFIG);
+    config.addAll(lines);
     workers.put(
         port,
         ApacheServerLauncher.startProgram(
