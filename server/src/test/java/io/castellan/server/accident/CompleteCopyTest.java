@@ -1,5 +1,6 @@
 package io.castellan.server.accident;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -26,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -226,7 +228,47 @@ class CompleteCopyTest {
       restore(options).expect(1, "no authorizer", "--accept acls\n");
       assertEquals(Set.of(), open.admin.listTopics().names().get());
       restore(options + " --accept acls").expect(0);
+
+      // Where no ACL means no limit, a permission protects too.
+      open.brokers.get(0).stop();
+      open.brokers
+          .get(0)
+          .config
+          .putAll(
+              Map.of(
+                  "authorizer.class.name",
+                  "kafka.security.authorizer.AclAuthorizer",
+                  "allow.everyone.if.no.acl.found",
+                  "true",
+                  "super.users",
+                  "User:ANONYMOUS"));
+      open.start();
+      restore(options + " --as guarded").expect(0, "Added 2 ACLs");
     }
+  }
+
+  @Test
+  void denialThatABackupOfFormat1HasDroppedIsNamed() throws Exception {
+    String denial =
+        """
+        {"resourceType":2,"resourceName":"legacy","resourcePatternType":3,"principal":"User:intern",
+         "host":"*","operation":2,"permissionType":2}""";
+    Path manifests = Files.createDirectory(store.resolve("manifests"));
+    for (int number = 1; number <= 2; number++) {
+      byte[] json =
+          """
+          {"format":1,"number":%d,"timeMs":1,"finished":true,"clusterId":"c","extents":[],"problems":[],
+           "topics":{"legacy":{"spec":{"origin":"c/legacy","partitions":1,"replicas":1,"config":{}},"since":1,"logs":{}}},
+           "extras":{"groups":{},"acls":[%s],"znodes":[]}}"""
+              .formatted(number, number == 1 ? denial : "")
+              .getBytes(UTF_8);
+      CRC32C crc = new CRC32C();
+      crc.update(json);
+      Files.write(manifests.resolve("%09d-%08x.json".formatted(number, crc.getValue())), json);
+    }
+    restore("").expect(1, "[acls:uncertain] The ACL DENY User:intern", "Nothing was restored");
+    acl(target, "User:intern", ResourceType.TOPIC, "legacy", AclPermissionType.DENY);
+    restore("").expect(0);
   }
 
   @Test
@@ -283,7 +325,7 @@ class CompleteCopyTest {
           .get();
     }
     backup("--topic aged").expect(0);
-    for (String limit : List.of("retention.ms=3600000", "retention.bytes=1")) {
+    for (String limit : List.of("retention.ms=3600000", "retention.bytes=0")) {
       restore("--topic-config " + limit).expect(1, "--accept retention:aged\n");
     }
     assertEquals(List.of(), topics("aged"));

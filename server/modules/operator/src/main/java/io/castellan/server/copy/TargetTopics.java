@@ -10,7 +10,9 @@ import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
 import io.castellan.server.kafkaclient.admin.TopicDraft;
 import java.util.ArrayList;
@@ -18,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 
 /** Creates, marks and updates the topics that receive a copy. It never deletes one. */
 public final class TargetTopics {
@@ -50,6 +53,20 @@ public final class TargetTopics {
     this.report = report;
     options.validate();
     client.liveBrokers().forEach(broker -> ClusterSink.requireSupport(client, broker));
+  }
+
+  /** Returns a broker's defaults for {@code segment.ms} and {@code segment.bytes}. */
+  public Map<String, String> segmentDefaults() {
+    int broker = client.liveBrokers().stream().findFirst().orElse(-1);
+    List<String> keys = List.of("log.roll.ms", "log.roll.hours", "log.segment.bytes");
+    var config = client.send(broker, ConfigCalls.describe(ConfigTarget.broker(broker), keys));
+    long rollMs =
+        TimeUnit.HOURS.toMillis(config.value("log.roll.hours").map(Long::valueOf).orElse(0L));
+    return Map.of(
+        "segment.ms",
+        config.value("log.roll.ms").orElse(Long.toString(rollMs)),
+        "segment.bytes",
+        config.value("log.segment.bytes").orElse("0"));
   }
 
   /** Returns a topic's {@code castellan.copy.of}. */

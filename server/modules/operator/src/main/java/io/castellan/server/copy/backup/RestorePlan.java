@@ -14,11 +14,14 @@ import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.OffsetRange;
+import io.castellan.server.copy.core.RetentionForecast;
+import io.castellan.server.copy.core.RetentionForecast.LogContent;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.copy.state.ClusterState.StoredLogin;
 import io.castellan.server.copy.state.GroupSnapshot;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.admin.QuotaCalls.EntityQuota;
+import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,9 +36,6 @@ import java.util.stream.IntStream;
 final class RestorePlan {
   /** Starts the marks, so that a restore and a mirror do not take each other's topics. */
   static final String ORIGIN = "backup/";
-
-  /** Kafka's default interval between retention checks. */
-  private static final long RETENTION_CHECK_MS = 300_000;
 
   final RestorePoint point;
   final BackupReader reader;
@@ -199,36 +199,48 @@ final class RestorePlan {
     return isWhole ? point.state().extras().users() : List.of();
   }
 
-  /** Returns those of some topics in which the next retention check may delete records. */
-  List<Difference> expiring(Map<String, TopicSpec> some, long nowMs) {
+  /**
+   * Returns those of some topics in which the next retention check may delete records.
+   *
+   * @param segments the target's default limits of a segment
+   */
+  List<Difference> expiring(Map<String, TopicSpec> some, Map<String, String> segments) {
+    long nowMs = Clock.SYSTEM.wallClockMs();
     List<Difference> found = new ArrayList<>();
     some.forEach(
         (name, topic) -> {
-          var parts = TopicSpec.partitionsOf(Map.of(name, topic)).stream().map(this::part).toList();
-          long ageMs =
-              nowMs
-                  - parts.stream()
-                      .mapToLong(RecordSelection.Part::oldestTimestamp)
-                      .filter(time -> time >= 0)
-                      .min()
-                      .orElse(nowMs);
-          long size = parts.stream().mapToLong(RecordSelection.Part::size).max().orElse(0);
           Map<String, String> config = configOf(topic);
-          long maxAgeMs = CopiedConfig.retentionMs(config);
-          long maxSize = CopiedConfig.retentionBytes(config);
-          if (ageMs > maxAgeMs - Math.min(RETENTION_CHECK_MS, maxAgeMs / 10)) {
+          segments.forEach(config::putIfAbsent);
+          var forecast = new RetentionForecast(config);
+          List<LogContent> logs =
+              TopicSpec.partitionsOf(Map.of(name, topic)).stream()
+                  .map(this::part)
+                  .map(
+                      part ->
+                          new LogContent(
+                              part.oldestTimestamp(), part.newestTimestamp(), part.size()))
+                  .toList();
+          var oldestMs =
+              logs.stream()
+                  .filter(log -> forecast.deletesByAge(log, nowMs))
+                  .mapToLong(LogContent::oldestMs)
+                  .min();
+          if (oldestMs.isPresent()) {
             found.add(
                 Kind.RETENTION.of(
                     name,
-                    "Topic %s keeps records for %s, and its oldest are %s old. To keep them, add --topic-config retention.ms=-1."
-                        .formatted(name, duration(maxAgeMs), duration(ageMs))));
+                    "Topic %s keeps records for %s, and its oldest are from %s. To keep them, add --topic-config retention.ms=-1."
+                        .formatted(
+                            name,
+                            duration(CopiedConfig.retentionMs(config)),
+                            time(oldestMs.getAsLong()))));
           }
-          if (size > maxSize) {
+          if (logs.stream().anyMatch(forecast::deletesBySize)) {
             found.add(
                 Kind.RETENTION.of(
                     name,
-                    "Topic %s keeps %s of a partition, and one has %s. To keep it all, add --topic-config retention.bytes=-1."
-                        .formatted(name, bytes(maxSize), bytes(size))));
+                    "Topic %s keeps %s of a partition, and the backup has more. To keep it all, add --topic-config retention.bytes=-1."
+                        .formatted(name, bytes(CopiedConfig.retentionBytes(config)))));
           }
         });
     return found;

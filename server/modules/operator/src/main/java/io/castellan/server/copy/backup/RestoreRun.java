@@ -33,7 +33,6 @@ import io.castellan.server.copy.state.StateWriter;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
-import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -63,6 +62,7 @@ final class RestoreRun {
   private final CopyReport report;
   private final ClusterClient client;
   private final TargetTopics targetTopics;
+  private final Map<String, String> segments;
   private final StateWriter writer;
   private final List<Difference> differences = new ArrayList<>();
 
@@ -84,6 +84,7 @@ final class RestoreRun {
     report = context.report();
     client = options.servers.kafka("Target", context);
     targetTopics = new TargetTopics(client, options.target, true, report);
+    segments = targetTopics.segmentDefaults();
     writer = new StateWriter(client, report, options.servers.patienceMs());
     due = new TreeMap<>(plan.topics);
   }
@@ -91,7 +92,7 @@ final class RestoreRun {
   boolean run() throws IOException, InterruptedException {
     List<Difference> doubts = new ArrayList<>(plan.doubts);
     doubts.addAll(checkTopics());
-    doubts.addAll(plan.expiring(due, Clock.SYSTEM.wallClockMs()));
+    doubts.addAll(plan.expiring(due, segments));
     doubts.addAll(checkAmqp());
     AclRestore acls = new AclRestore(store, plan, client);
     doubts.addAll(acls.doubts);
@@ -288,7 +289,7 @@ final class RestoreRun {
   private List<Difference> compareTopics() {
     Map<String, TopicSpec> wanted = sound(plan.topics);
     // Records may have expired during the copy.
-    List<Difference> found = new ArrayList<>(plan.expiring(wanted, Clock.SYSTEM.wallClockMs()));
+    List<Difference> found = new ArrayList<>(plan.expiring(wanted, segments));
     Set<String> expiring = found.stream().map(Difference::subject).collect(Collectors.toSet());
     Map<String, TopicSpec> topics = ClusterTopics.describe(client, wanted::containsKey).topics();
     wanted.replaceAll(

@@ -118,7 +118,7 @@ final class MirrorSurvey {
             new ClusterState(
                 found, List.of(), quotas.isEmpty() ? quotas : reader.quotas(), List.of()),
             "target");
-    lacking.addAll(reader.unread());
+    lacking.addAll(lacking.isEmpty() ? List.of() : reader.unread());
     return lacking;
   }
 
@@ -157,7 +157,8 @@ final class MirrorSurvey {
             new Inventory(copies, logs, ClusterState.of(acls.isEmpty() ? acls : to.acls())),
             "target"));
     differences.addAll(from.unread());
-    differences.addAll(to.unread());
+    // A group of the target matters only if the source has it, and is compared then.
+    to.unread().stream().filter(each -> !each.is(Kind.GROUP)).forEach(differences::add);
   }
 
   /** Returns the sources of the copies, with the configs that the copies should have. */
