@@ -13,6 +13,7 @@ import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.MetadataCalls;
+import io.castellan.server.kafkaclient.SaslLoginException;
 import io.castellan.server.net.Dialer;
 import io.castellan.server.net.NettyTransport;
 import io.netty.bootstrap.Bootstrap;
@@ -36,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 final class ControllerProbe implements AutoCloseable {
   static final int TIMEOUT_MS = 5_000;
 
+  private static final String CHECK_SECURITY = ". Check the controller listener's security config";
   private static final int MAX_RESPONSE_BYTES = 64 * 1024;
 
   private final NettyTransport transport;
@@ -86,10 +88,7 @@ final class ControllerProbe implements AutoCloseable {
       return answer(Kind.SILENT, failure.toString());
     }
     return switch (cause.kind()) {
-      case AUTHENTICATION_FAILED ->
-          answer(
-              Kind.REJECTED,
-              cause.getMessage() + ". Check the controller listener's security config");
+      case AUTHENTICATION_FAILED -> answer(Kind.REJECTED, cause.getMessage() + CHECK_SECURITY);
       case CONNECTION_REFUSED -> answer(Kind.SILENT, "connection refused");
       case UNSUPPORTED_VERSION -> answer(Kind.RAFT, "");
       default ->
@@ -179,7 +178,12 @@ final class ControllerProbe implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      result.complete(new ControllerAnswer(Kind.SILENT, cause.toString()));
+      result.complete(
+          cause instanceof SaslLoginException
+              ? new ControllerAnswer(
+                  Kind.REJECTED,
+                  "controller at " + address + ": " + cause.getMessage() + CHECK_SECURITY)
+              : new ControllerAnswer(Kind.SILENT, cause.toString()));
     }
   }
 }

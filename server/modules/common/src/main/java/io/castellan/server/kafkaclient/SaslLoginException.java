@@ -3,7 +3,7 @@ package io.castellan.server.kafkaclient;
 import javax.security.sasl.SaslException;
 
 /** Thrown when a broker rejects the client's SASL credentials. */
-final class SaslLoginException extends SaslException {
+public final class SaslLoginException extends SaslException {
   private static final long serialVersionUID = 1L;
 
   SaslLoginException(String message) {
