@@ -129,12 +129,14 @@ public final class RegistrySide {
     try {
       action.accept(requireTarget(client), differences);
     } catch (OperationException e) {
-      differences.add(
-          Kind.SCHEMAS.of(
-              "The target may lack "
-                  + count(wanted.versionCount(), "schema version")
-                  + ". "
-                  + e.getMessage()));
+      if (wanted.versionCount() > 0) {
+        differences.add(
+            Kind.SCHEMAS.of(
+                "The target may lack "
+                    + count(wanted.versionCount(), "schema version")
+                    + ". "
+                    + e.getMessage()));
+      }
     }
     return differences;
   }
