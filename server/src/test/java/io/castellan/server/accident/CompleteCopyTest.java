@@ -161,7 +161,7 @@ class CompleteCopyTest {
     restore("--backup 1").expect(1, "--accept acls:unknown\n", "Nothing was restored");
 
     acl(source, "User:view er", ResourceType.CLUSTER, "kafka-cluster", AclPermissionType.ALLOW);
-    backup(options).expect(1, "[topic:view-secret]", "offsets of group view-open");
+    backup(options).expect(1, "[topic:view-secret]", "[group:view-open]");
     acl(source, "User:view er", ResourceType.GROUP, "*", AclPermissionType.ALLOW);
     options += " --accept topic:view-secret";
     backup(options).expect(0, "only the names of the SCRAM users");

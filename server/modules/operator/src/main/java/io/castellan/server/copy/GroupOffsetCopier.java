@@ -61,6 +61,19 @@ public final class GroupOffsetCopier {
    */
   public static Map<String, List<Commit>> read(
       ClusterClient client, Predicate<String> topics, Consumer<String> onFailure) {
+    return read(
+        client,
+        topics,
+        onFailure,
+        (group, error) -> onFailure.accept(error.describe("fetch the offsets of group " + group)));
+  }
+
+  /** Reports the errors of single groups apart from the other failures. */
+  public static Map<String, List<Commit>> read(
+      ClusterClient client,
+      Predicate<String> topics,
+      Consumer<String> onFailure,
+      BiConsumer<String, AdminError> onGroupError) {
     Map<String, List<Commit>> groups = new TreeMap<>();
     Metadata.Response metadata = client.metadata(List.of("__consumer_offsets"));
     if (metadata.topics().stream()
@@ -83,7 +96,7 @@ public final class GroupOffsetCopier {
             broker.nodeId(),
             ids,
             topics,
-            found -> groups.put(found.group(), commits(found, topics, onFailure)),
+            found -> groups.put(found.group(), commits(found, topics, onGroupError)),
             onFailure);
       } catch (ClusterException e) {
         onFailure.accept(e.getMessage());
@@ -138,7 +151,9 @@ public final class GroupOffsetCopier {
   }
 
   private static List<Commit> commits(
-      OffsetCalls.FetchedOffsets found, Predicate<String> topics, Consumer<String> onFailure) {
+      OffsetCalls.FetchedOffsets found,
+      Predicate<String> topics,
+      BiConsumer<String, AdminError> onError) {
     found.failures().keySet().removeIf(id -> !topics.test(id.topic()));
     AdminError error =
         found
@@ -146,7 +161,7 @@ public final class GroupOffsetCopier {
             .or(AdminError.first(found.failures()))
             .ignoring(ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     if (error.failed()) {
-      onFailure.accept(error.describe("fetch the offsets of group " + found.group()));
+      onError.accept(found.group(), error);
     }
     List<Commit> commits = new ArrayList<>();
     found

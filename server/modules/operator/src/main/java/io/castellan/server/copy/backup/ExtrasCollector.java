@@ -2,6 +2,7 @@ package io.castellan.server.copy.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.TopicChoice;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Reads everything but the topics for a backup. */
@@ -50,8 +52,14 @@ final class ExtrasCollector {
   BackupExtras collect(
       ClusterClient client, Set<String> copied, Set<String> kept, BackupExtras earlier)
       throws IOException, InterruptedException {
-    Set<String> deleted = new TreeSet<>(kept);
-    client.allMetadata().topics().forEach(topic -> deleted.remove(String.valueOf(topic.name())));
+    Set<String> deleted =
+        client
+            .metadata(kept.stream().filter(name -> !copied.contains(name)).toList())
+            .topics()
+            .stream()
+            .filter(topic -> topic.errorCode() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code())
+            .map(topic -> String.valueOf(topic.name()))
+            .collect(Collectors.toCollection(TreeSet::new));
     Reading reading =
         CopyContext.retryUntil(
             servers.patienceMs(),

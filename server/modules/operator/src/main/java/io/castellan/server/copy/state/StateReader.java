@@ -75,7 +75,12 @@ public final class StateReader {
         read(
             "groups",
             Map.of(),
-            () -> GroupOffsetCopier.read(client, topics, this::onGroupsFailure));
+            () ->
+                GroupOffsetCopier.read(
+                    client,
+                    topics,
+                    this::onGroupsFailure,
+                    (group, error) -> checkGroup(group, "offsets", error)));
     return new GroupSnapshot(commits, shareStarts(), groupConfigs()).inTopics(topics);
   }
 
