@@ -90,6 +90,7 @@ class BackupTest {
         assertEquals(restored, CopyLoad.consume(fresh.bootstrap()));
 
         expect(backup, 0, "Backup 3 of");
+        expect("backup prune --keep-last 1 --from " + store, 0, "Removed 2 backups");
         admin.deleteTopics(List.of(CopyLoad.STATE)).all().get();
         cluster.everyBroker().awaitNoTopic(CopyLoad.STATE);
         expect(restore + cluster.bootstrap() + " --topic " + CopyLoad.STATE, 0, "Restored 1 topic");

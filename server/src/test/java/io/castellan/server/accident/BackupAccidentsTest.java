@@ -19,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -192,6 +193,44 @@ class BackupAccidentsTest {
     verify().expect(0, "No backup here needs 1 data object", "Nothing is damaged");
     restore("--as repaired").expect(0);
     assertEquals("0a 1b", cluster.read("repaired"));
+  }
+
+  @Test
+  void pruneKeepsEachTopicsLastBackupAndStatusShowsIt() throws Exception {
+    cluster.create("kept-1", "a");
+    cluster.create("kept-2", "x");
+    String status = "status --from " + store;
+    String prune = "prune --from " + store;
+    new Command("backup", status + " --prometheus").expect(1, "castellan_backup_ok 0");
+    backup("--topic kept.*").expect(0);
+    backup("--topic kept.* --full").expect(0);
+    cluster.write("kept-1", "b");
+    backup("--topic kept-1").expect(0);
+    for (String options : List.of("", " --keep-last 0", " --keep-within 30", " --keep-within 6m")) {
+      new Command("backup", prune + options).expect(2, "--keep-");
+    }
+    new Command("backup", prune + " --keep-last 1 --dry-run")
+        .expect(0, "Would remove 1 backup and 1 data object");
+    verify().expect(0, "Backup 1 of");
+    new Command("backup", prune + " --keep-last 1")
+        .expect(0, "of topic kept-2", "Removed 1 backup and 1 data object");
+    new Command("backup", status + " --max-age 1h --json")
+        .expect(0, "\"topic\":\"kept-2\",\"ok\":true,\"backup\":2,");
+    new Command("backup", status + " --prometheus")
+        .expect(0, "castellan_backup_last_good_timestamp_seconds{topic=\"kept-1\"} 1");
+    new Command("backup", status + " --topic kept-3").expect(1, "no good backup");
+    Await.eventually(() -> new Command("backup", status + " --max-age 1s").expect(1, "too old"));
+    try (Stream<Path> files = Files.walk(store)) {
+      for (Path file : files.skip(1).toList()) {
+        assertTrue(
+            PosixFilePermissions.toString(Files.getPosixFilePermissions(file)).endsWith("------"),
+            file::toString);
+      }
+    }
+    restore("--as pruned.*").expect(0);
+    assertEquals(
+        List.of("0a 1b", "0x"),
+        List.of(cluster.read("pruned.kept-1"), cluster.read("pruned.kept-2")));
   }
 
   @Test

@@ -36,20 +36,6 @@ record BackupIndex(List<Extent> extents, @Nullable Checkpoint checkpoint) {
       return generation == log.base().generation()
           && Math.max(from, log.start()) < Math.min(to, log.end());
     }
-
-    Extent movedTo(Blob other) {
-      return new Extent(
-          topic,
-          partition,
-          generation,
-          from,
-          to,
-          minTimestamp,
-          maxTimestamp,
-          records,
-          firstHole,
-          other);
-    }
   }
 
   /**

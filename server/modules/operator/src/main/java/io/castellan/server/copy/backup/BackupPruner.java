@@ -4,9 +4,13 @@ import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static java.util.Objects.requireNonNull;
 
+import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.backup.BackupIndex.Extent;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
+import io.castellan.server.copy.core.Chunk;
+import io.castellan.server.copy.core.ChunkBuilder;
+import io.castellan.server.copy.core.OffsetRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -195,7 +199,7 @@ final class BackupPruner {
       BackupStore.OpenIndex index = live.index(id);
       versions.put(id, index.version());
       live.objects(index).forEach(object -> needed.add(object.get(0).blob().key()));
-      long size = sizeOf(live.objects(index).stream().flatMap(List::stream));
+      long size = live.objects(index).stream().mapToLong(live::sizeOf).sum();
       neededBytes += size;
       if (sizeOf(
               index.content().extents().stream().filter(each -> needed.contains(each.blob().key())))
@@ -270,14 +274,28 @@ final class BackupPruner {
           }
           return new ArrayList<>();
         }
-        packer.add(each.batches(), each.extent()::movedTo);
+        move(each, live.startOf(each.extent()), packer);
       }
-      repackedBytes += sizeOf(object.stream());
+      repackedBytes += live.sizeOf(object);
     }
     if (!isDryRun) {
       packer.finish(null);
     }
     return replaced;
+  }
+
+  private static void move(BackupStore.Loaded loaded, long start, ExtentPacker packer)
+      throws IOException {
+    Extent extent = loaded.extent();
+    try {
+      Chunk rest =
+          ChunkBuilder.build(loaded.batches(), List.of(), new OffsetRange(start, extent.to()));
+      // In a copy, an aborted record looks like a hole.
+      Chunk chunk = rest.withFirstHole(extent.firstHole());
+      packer.add(extent.id(), extent.generation(), chunk);
+    } catch (InvalidRecordException e) {
+      throw new IOException(extent.blob().key() + " has an invalid batch: " + e.getMessage(), e);
+    }
   }
 
   private void cleanUp(Set<String> needed) throws IOException {

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.copy.ClusterTopics;
 import io.castellan.server.copy.CopyReport;
-import io.castellan.server.copy.backup.BackupIndex.Extent;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
@@ -252,20 +251,7 @@ final class BackupWriter {
               sizes.objectBytes);
     }
     long before = packer.size();
-    packer.add(
-        chunk.batches(),
-        blob ->
-            new Extent(
-                id.topic(),
-                id.partition(),
-                generation,
-                chunk.from(),
-                chunk.to(),
-                chunk.minTimestamp(),
-                chunk.maxTimestamp(),
-                chunk.records(),
-                chunk.firstHole(),
-                blob));
+    packer.add(id, generation, chunk);
     addedBytes += packer.size() - before;
     return packer.size() - before;
   }

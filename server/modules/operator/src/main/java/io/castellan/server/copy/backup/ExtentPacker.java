@@ -2,12 +2,12 @@ package io.castellan.server.copy.backup;
 
 import io.castellan.server.copy.backup.BackupIndex.Extent;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
-import io.netty.buffer.ByteBuf;
+import io.castellan.server.copy.core.Chunk;
+import io.castellan.server.kafkaclient.PartitionId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one version of an index: first its data objects, and then the index. */
@@ -28,18 +28,26 @@ final class ExtentPacker {
     objectKey = version.dataKey(0);
   }
 
-  void add(ByteBuf batches, Function<Blob, Extent> extent) throws IOException {
-    byte[] stored = store.encrypt(batches);
+  void add(PartitionId id, long generation, Chunk chunk) throws IOException {
+    byte[] stored = store.encrypt(chunk.batches());
     if (object.size() + stored.length > objectBytes) {
       flush();
     }
+    Blob blob =
+        new Blob(
+            objectKey, object.size(), stored.length, BackupStore.crc(stored, 0, stored.length));
     extents.add(
-        extent.apply(
-            new Blob(
-                objectKey,
-                object.size(),
-                stored.length,
-                BackupStore.crc(stored, 0, stored.length))));
+        new Extent(
+            id.topic(),
+            id.partition(),
+            generation,
+            chunk.from(),
+            chunk.to(),
+            chunk.minTimestamp(),
+            chunk.maxTimestamp(),
+            chunk.records(),
+            chunk.firstHole(),
+            blob));
     object.writeBytes(stored);
     size += stored.length;
   }

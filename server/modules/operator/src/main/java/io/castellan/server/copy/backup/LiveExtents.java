@@ -32,6 +32,10 @@ final class LiveExtents {
   private final Map<Generation, List<StoredLog>> batch = new HashMap<>();
   private final Set<String> batchIndexes = new TreeSet<>();
   private final Map<String, BitSet> marks = new TreeMap<>();
+
+  /** The first needed offset of each extent whose start has expired in all the backups. */
+  private final Map<Blob, Long> starts = new HashMap<>();
+
   private final Map<String, String> unreadable = new TreeMap<>();
   private final Set<Blob> attachments = new LinkedHashSet<>();
 
@@ -71,11 +75,14 @@ final class LiveExtents {
         List<Extent> extents = index(id).content().extents();
         for (int i = 0; i < extents.size(); i++) {
           Extent extent = extents.get(i);
-          if (batch
-              .getOrDefault(new Generation(extent.id(), extent.generation()), List.of())
-              .stream()
-              .anyMatch(extent::belongsTo)) {
-            marks.computeIfAbsent(id, key -> new BitSet()).set(i);
+          for (StoredLog log :
+              batch.getOrDefault(new Generation(extent.id(), extent.generation()), List.of())) {
+            if (extent.belongsTo(log)) {
+              BitSet marked = marks.computeIfAbsent(id, key -> new BitSet());
+              long start = marked.get(i) ? Math.min(log.start(), startOf(extent)) : log.start();
+              starts.compute(extent.blob(), (blob, old) -> start > extent.from() ? start : null);
+              marked.set(i);
+            }
           }
         }
       } catch (DamageException e) {
@@ -85,6 +92,22 @@ final class LiveExtents {
     marks.keySet().removeAll(unreadable.keySet());
     batch.clear();
     batchIndexes.clear();
+  }
+
+  long startOf(Extent extent) {
+    return starts.getOrDefault(extent.blob(), extent.from());
+  }
+
+  /** Estimates the needed bytes of needed extents. */
+  long sizeOf(List<Extent> extents) {
+    return (long)
+        extents.stream()
+            .mapToDouble(
+                each ->
+                    (double) each.blob().length()
+                        * (each.to() - startOf(each))
+                        / (each.to() - each.from()))
+            .sum();
   }
 
   /** Returns the ids of the readable indexes that have a needed extent. */

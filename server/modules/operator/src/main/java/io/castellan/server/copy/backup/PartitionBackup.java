@@ -274,17 +274,7 @@ final class PartitionBackup {
       attempt.recountedTo = read.to();
       return true;
     }
-    Chunk chunk =
-        isCopy && !isCompacted
-            ? new Chunk(
-                read.from(),
-                read.to(),
-                read.minTimestamp(),
-                read.maxTimestamp(),
-                read.records(),
-                -1,
-                read.batches())
-            : read;
+    Chunk chunk = isCopy && !isCompacted ? read.withFirstHole(-1) : read;
     // Below exactFrom, this resumes the base of a topic that has holes but is no longer compacted.
     needsBase |= phase == Phase.INCREMENT && chunk.firstHole() >= log.base().exactFrom();
     needsBase |= isMostlyObsolete(chunk.from());

@@ -23,6 +23,10 @@ public record Chunk(
     long records,
     long firstHole,
     ByteBuf batches) {
+  public Chunk withFirstHole(long offset) {
+    return new Chunk(from, to, minTimestamp, maxTimestamp, records, offset, batches);
+  }
+
   /** Joins chunks that follow each other. */
   public static Chunk join(List<Chunk> chunks) {
     return new Chunk(

@@ -226,6 +226,18 @@ class BackupPruneTest {
   }
 
   @Test
+  void expiredStartOfAnExtentIsFreed() throws Exception {
+    brief.put(0, 5);
+    for (int start : List.of(0, 3, 4)) {
+      brief.deleteBefore(start);
+      rig.backup();
+    }
+    expectKept(2, 0, 2, 3);
+    assertEquals(2, rig.memory.size("data/") / 1_000);
+    expectAllWhole();
+  }
+
+  @Test
   void overtakenBackupFailsOnlyIfItWasPruned() throws Exception {
     nights(1);
     passDay();

@@ -162,12 +162,13 @@ final class BackupRig implements BatchSource {
         new Copier(reader, target, new Copier.Policy(false, false, Long.MAX_VALUE, ""), report());
     copier.assign(reader.parts().keySet());
     assertEquals(List.of(), copier.finish(60_000));
+    Map<PartitionId, Long> ends = copier.ends();
     Map<String, OffsetRange> ranges = new TreeMap<>();
     reader
         .parts()
         .forEach(
             (id, part) -> {
-              assertEquals(part.range().to(), copier.ends().get(id));
+              assertEquals(part.range().to(), ends.get(id));
               ranges.put(id.topic(), part.range());
             });
     return new Restored(target.entries, ranges, reader.differences());

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.message.Fetch.Response.AbortedTransaction;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.ControlRecord;
+import io.castellan.kafka.protocol.record.DownConverter;
 import io.castellan.kafka.protocol.record.EntryReader;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
@@ -156,6 +157,45 @@ class ChunkBuilderTest {
       }
       assertEquals(List.copyOf(log.visible.subSet(start, end)), copied, "seed " + seed);
     }
+  }
+
+  @Test
+  void compactionLeavesHolesAndAnAbortDoesNot() throws Exception {
+    ByteBuf log = Unpooled.buffer();
+    new RecordBatchBuilder(log)
+        .producer(1, (short) 0, 0, true)
+        .append(0, null, new byte[1])
+        .finish();
+    new RecordBatchBuilder(log)
+        .baseOffset(1)
+        .append(0, null, new byte[1])
+        .append(0, null, new byte[1])
+        .finish();
+    new RecordBatchBuilder(log)
+        .baseOffset(3)
+        .append(0, null, new byte[1])
+        .lastOffsetDelta(1)
+        .finish();
+    new RecordBatchBuilder(log).baseOffset(9).append(0, null, new byte[1]).finish();
+    ByteBuf legacy = Unpooled.buffer();
+    try (DownConverter converter = new DownConverter(1, 0, 1 << 20)) {
+      for (Records entries = new Records().wrap(log); entries.next(); ) {
+        converter.convert(entries, legacy);
+      }
+    }
+    List<Long> holes = new ArrayList<>();
+    for (ByteBuf fetched : List.of(log, legacy)) {
+      for (OffsetRange range :
+          List.of(
+              new OffsetRange(0, 2),
+              new OffsetRange(2, 5),
+              new OffsetRange(5, 7),
+              new OffsetRange(9, 10))) {
+        holes.add(
+            ChunkBuilder.build(fetched, List.of(new AbortedTransaction(1, 0)), range).firstHole());
+      }
+    }
+    assertEquals(List.of(-1L, 3L, 5L, -1L, -1L, 4L, 5L, -1L), holes);
   }
 
   @Test
