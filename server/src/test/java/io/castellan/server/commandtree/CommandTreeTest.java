@@ -109,7 +109,7 @@ class CommandTreeTest {
             """
         . ./completion
         tab() { COMP_WORDS=("$ROOT/bin/castellan" "$@") COMP_CWORD=$#; _castellan; echo "${COMPREPLY[*]}"; }
-        tab acc; tab mirror p; tab mirror promote --fo; tab backup --to list --f; tab drain --profile =; tab profile use ''
+        tab acc; tab mirror p; tab mirror promote --fo; tab backup --to list --fo; tab drain --profile =; tab profile use ''
         tab start --zoo; tab accept-loss --e; tab tools i; tab completion z
         """));
   }
