@@ -67,6 +67,27 @@
       </table>
     </div>
   </section>
+  <section class="card">
+    <div class="table-scroll" tabindex="0">
+      <table>
+        <thead><tr><th scope="col">Disk</th><th scope="col" class="numeric">Size</th><th scope="col">Logs, now → planned</th><th scope="col">Full, with other files</th></tr></thead>
+        <tbody>
+        @for(var disk : model.disks())
+          <tr>
+            <th scope="row" class="wrap">Broker ${disk.broker()}: ${list(disk.directories())}@if(disk.cordoned()) (cordoned)@endif</th>
+            <td class="numeric">${disk.totalBytes() == null ? "–" : bytes(disk.totalBytes())}</td>
+            <td>${bytes(disk.bytesBefore())} → <strong>${bytes(disk.bytesAfter())}</strong></td>
+            @if(disk.totalBytes() == null)
+              <td>–</td>
+            @else
+              @template.brokers.loadChange(before = disk.percentBefore(), after = disk.percentAfter(), max = 100, format = value -> value + "%")
+            @endif
+          </tr>
+        @endfor
+        </tbody>
+      </table>
+    </div>
+  </section>
   @if(model.moves().total() > 0)
     <section class="card">
       <div class="table-scroll" tabindex="0">
@@ -78,8 +99,8 @@
               <th scope="row" class="wrap"><a href="${page.link(UrlBuilder.path("topics", move.topic()))}">${move.topic()}</a></th>
               <td class="numeric">${move.partition()}</td>
               <td>${list(move.from())}</td>
-              <td>${list(move.to())}</td>
-              <td class="numeric">@if(move.adding().isEmpty())<span class="muted">${resizes ? "Nothing" : "Order only"}</span>@else${bytes(move.bytesToCopy())}@endif</td>
+              <td>${list(move.to())}@for(var target : move.directories())<div class="muted">${target.path()} on broker ${target.broker()}</div>@endfor</td>
+              <td class="numeric">@if(move.adding().isEmpty() && move.directories().isEmpty())<span class="muted">${resizes ? "Nothing" : "Order only"}</span>@else${bytes(move.bytesToCopy())}@endif</td>
             </tr>
           @endfor
           </tbody>

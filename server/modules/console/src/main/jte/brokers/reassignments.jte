@@ -57,7 +57,7 @@
         @template.components.pager(page = page, list = model.partitions())
       </section>
     @elseif(model.unfinished() != null)
-      <p class="muted">No batch is in progress.</p>
+      <p class="muted">No replica is moving between brokers.</p>
     @elseif(throttle.exists())
       <div class="alert warning" role="status"><strong>A throttle is still set, although no reassignment is in progress.</strong> It slows down replicas that have to catch up, for example after a restart.</div>
     @else
@@ -95,7 +95,7 @@
   <div class="columns wide">
     <section class="card padded">
       <h2>Balance the cluster</h2>
-      <p>Spreads data, traffic, replicas and preferred leaders evenly over brokers and racks, for example after you add a broker.</p>
+      <p>Spreads data, traffic, replicas and preferred leaders evenly over brokers, disks and racks, for example after you add a broker.</p>
       <div class="actions"><a class="button" href="${page.link("/brokers/reassignments/plan")}">Propose a plan to balance</a></div>
     </section>
     <form class="card padded" action="${page.link("/brokers/reassignments/plan")}">

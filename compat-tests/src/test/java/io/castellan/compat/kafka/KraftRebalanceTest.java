@@ -64,15 +64,13 @@ class KraftRebalanceTest {
       assertEquals(Set.of(), leftovers(admin));
 
       expect(cluster, "drain 3 --check", 1, "Broker 3 still has");
-      expect(cluster, "drain 3 --execute", 0, "can be switched off");
+      expect(cluster, "drain 3 --execute", 0, "kafka-configs.sh before 4.0");
+      expect(cluster, "drain 3 --check", 0, "can be switched off");
       Await.until(
           "the data on two brokers",
           Duration.ofSeconds(30),
           () -> diskUse(admin).getMin() == 0 && diskUse(admin).getSum() == total);
-      assertEquals(
-          Set.of("listener.name.castellan_drained_3.max.connections=2147483647"),
-          leftovers(admin),
-          "kafka-configs.sh before 4.0 cannot alter a config that has a hidden value");
+      assertEquals(Set.of("castellan.balance.v1.drained.broker.3=null"), leftovers(admin));
       expect(cluster, "drain 3 --cancel", 0, "may get replicas again");
       assertEquals(Set.of(), leftovers(admin));
     }

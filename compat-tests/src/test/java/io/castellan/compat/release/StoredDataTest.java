@@ -231,9 +231,10 @@ class StoredDataTest {
 
         CliToolResult drain = CastellanProcessLauncher.tool("drain", "2", server, "--execute");
         assertEquals(0, drain.exitCode(), drain::toString);
-        String mark =
-            stored.stream().filter(line -> line.contains("drained_3")).findAny().orElseThrow();
-        List<String> marks = List.of(mark.replace("drained_3", "drained_2"), mark);
+        List<String> marks =
+            List.of(
+                "castellan.balance.v1.drained.broker.2=true",
+                "castellan.balance.v1.drained.broker.3=true");
         Await.eventually(() -> assertEquals(marks, dynamicConfigs(admin)));
         assertEquals(Map.of(), admin.listPartitionReassignments().reassignments().get());
         Await.strictly(

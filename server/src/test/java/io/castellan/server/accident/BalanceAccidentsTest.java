@@ -18,9 +18,12 @@ import io.castellan.server.balance.BalancePlan;
 import io.castellan.server.balance.BalanceRun;
 import io.castellan.server.balance.BalanceState;
 import io.castellan.server.balance.ConfigAdmin;
+import io.castellan.server.balance.LoadSnapshot;
 import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.QuorumProbe;
 import io.castellan.server.balance.RunCanceller;
+import io.castellan.server.balance.RunProgress;
+import io.castellan.server.balance.core.DiskChange;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
 import io.castellan.server.config.BrokerConfig;
@@ -29,14 +32,17 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.logs.LogCluster;
 import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -46,6 +52,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -246,11 +253,29 @@ class BalanceAccidentsTest {
         List.of());
   }
 
+  private static long logBytes(DescribeLogDirs.Response.Result dir) {
+    return dir.topics().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .mapToLong(log -> log.partitionSize())
+        .sum();
+  }
+
   private static KafkaCall<?, ?> withFreeSpace(KafkaCall<?, ?> call, long bytes) {
+    return withDisks(call, dir -> Math.max(1, logBytes(dir) + bytes));
+  }
+
+  /** Shows each log directory as a disk of its own, which has nothing but logs. */
+  private static KafkaCall<?, ?> withDisks(
+      KafkaCall<?, ?> call, Function<DescribeLogDirs.Response.Result, Long> size) {
     UnaryOperator<DescribeLogDirs.Response.Result> change =
         dir ->
             new DescribeLogDirs.Response.Result(
-                dir.errorCode(), dir.logDir(), dir.topics(), dir.totalBytes(), bytes, false);
+                dir.errorCode(),
+                dir.logDir(),
+                dir.topics(),
+                size.apply(dir),
+                size.apply(dir) - logBytes(dir),
+                false);
     return call.map(
         result ->
             result instanceof DescribeLogDirs.Response dirs
@@ -322,10 +347,124 @@ class BalanceAccidentsTest {
     Await.eventually(() -> assertEquals(Set.of(), cluster.moving()));
     cluster.run("rebalance").expect(1, "The drain of broker 1 is running or was interrupted");
     // Older releases of kafka-configs.sh refuse any change while a key's value is hidden.
-    assertTrue(cluster.leftovers().toString().contains(".drain.1=true"));
+    assertTrue(
+        cluster.leftovers().toString().matches(".*run.drain.brokers.1.epoch.1.owner.\\w+=true.*"));
     cluster.run("drain 1 --cancel").expect(0, "Cancelled the drain");
     cluster.expectAtRest();
     assertEquals(24, cluster.replicasOn(cluster.brokers.get(0)));
+  }
+
+  /** Returns the size of the logs in each directory, by broker. */
+  private static List<Long> diskUse(BalanceSite cluster) throws Exception {
+    List<Integer> ids = cluster.brokers.stream().map(broker -> broker.id).toList();
+    return new TreeMap<>(cluster.admin.describeLogDirs(ids).allDescriptions().get())
+        .values().stream()
+            .flatMap(dirs -> new TreeMap<>(dirs).values().stream())
+            .map(dir -> dir.replicaInfos().values().stream().mapToLong(log -> log.size()).sum())
+            .toList();
+  }
+
+  /** Starts a slow run, and kills it while replicas move between disks. */
+  private static void interruptDiskMoves(ClusterClient client) {
+    BalanceRun run =
+        new BalanceRun(
+            client,
+            plan(client, BalanceGoal.REBALANCE),
+            1024,
+            60_000,
+            new BalanceRun.Listener() {
+              @Override
+              public void onProgress(RunProgress progress) {
+                if (!new LoadSnapshot(client).load().diskMoves().isEmpty()) {
+                  Thread.currentThread().interrupt();
+                }
+              }
+
+              @Override
+              public void onNotice(String sentence) {}
+            });
+    assertThrows(InterruptedException.class, run::finish);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void movesBetweenDisksAreThrottledCancelledAndResumed(boolean kraft) throws Exception {
+    BalanceSite cluster = closer.add(new BalanceSite(root, kraft, 1, "small", "large"));
+    cluster.fill(24);
+    cluster.start(cluster.spares);
+    ClusterClient client =
+        client(
+            cluster,
+            (broker, call) ->
+                withDisks(call, dir -> dir.logDir().contains("small") ? 5L << 20 : 40L << 20));
+
+    interruptDiskMoves(client);
+    assertTrue(
+        cluster
+            .leftovers()
+            .toString()
+            .contains("replica.alter.log.dirs.io.max.bytes.per.second=1024"));
+    cluster.run("rebalance --cancel").expect(0, "Undid");
+    cluster.expectAtRest();
+    assertEquals(List.of(), new LoadSnapshot(client).load().diskMoves());
+
+    interruptDiskMoves(client);
+    BalancePlan rest = plan(client, BalanceGoal.REBALANCE);
+    assertTrue(rest.resumed().stream().anyMatch(move -> !move.reassigns()));
+    new BalanceRun(client, rest, 50 << 20, 60_000, notice -> {}).finish();
+
+    cluster.expectAtRest();
+    List<Long> planned =
+        DiskChange.of(rest.cluster(), rest.moves()).stream().map(DiskChange::bytesAfter).toList();
+    Await.eventually(() -> assertEquals(planned, diskUse(cluster)));
+  }
+
+  @Test
+  void oldMarkIsKeptOnlyWhileABrokerNeedsIt() throws Exception {
+    BalanceSite cluster = closer.add(new BalanceSite(root, true, 1));
+    cluster.fill(1);
+    cluster.start(cluster.spares);
+    // Release 0.4 has no documentation for the keys.
+
+    ClusterClient upgrading =
+        client(
+            cluster,
+            (broker, call) ->
+                broker == 2
+                    ? call.map(
+                        result ->
+                            result instanceof DescribedConfig config
+                                    && config.target().equals(ConfigTarget.ALL_BROKERS)
+                                ? undocumented(config)
+                                : result)
+                    : call);
+    BalanceRun run =
+        new BalanceRun(
+            upgrading, plan(upgrading, BalanceGoal.drain(List.of(4))), 1024, 60_000, notice -> {});
+    assertTrue(cluster.leftovers().contains(" castellan.balance.run.1.drain.4=true"));
+    run.finish();
+    String mark = " listener.name.castellan_drained_4.max.connections=2147483647";
+    cluster.run("drain 4").expect(0, "Nothing was changed");
+    assertTrue(cluster.leftovers().contains(mark));
+
+    cluster.run("drain 4 --execute").expect(0, COMPLETE);
+    cluster.expectAtRest();
+    LogCluster spare = cluster.spares.get(0).broker().logCluster();
+    assertTrue(spare.registration(4).cordoned());
+
+    spare.setEmptied(true).get();
+    Await.strictly(spare::isEmptied);
+    cluster.run("drain 4 --cancel").expect(0, "may get replicas again");
+    Await.strictly(() -> !spare.isEmptied() && !spare.registration(4).cordoned());
+  }
+
+  private static DescribedConfig undocumented(DescribedConfig config) {
+    return new DescribedConfig(
+        config.target(),
+        config.entries().stream()
+            .map(e -> new DescribedConfig.Entry(e.name(), e.value(), e.source(), false, false, ""))
+            .toList(),
+        config.error());
   }
 
   @Test
@@ -360,8 +499,7 @@ class BalanceAccidentsTest {
     Machine spare = cluster.spares.get(0);
     int self = cluster.brokers.get(0).id;
     // The brokers that have data are half full.
-    ClusterClient client =
-        client(cluster, (broker, call) -> broker == spare.id ? call : withFreeSpace(call, 9 << 20));
+    ClusterClient client = client(cluster, (broker, call) -> withDisks(call, dir -> 18L << 20));
     Settings settings =
         BrokerConfig.of(
                 Map.of(

@@ -110,11 +110,15 @@ final class BalanceSite implements AutoCloseable {
   }
 
   BalanceSite(Path root, boolean kraft, int spareCount) throws IOException {
+    this(root, kraft, spareCount, "a");
+  }
+
+  BalanceSite(Path root, boolean kraft, int spareCount, String... logDirs) throws IOException {
     site = new Site(root, false);
     brokers =
         kraft
-            ? Layouts.growingKraft(site, 3 + spareCount)
-            : Layouts.kafkaOnZooKeeper(site, 3 + spareCount, "a");
+            ? Layouts.growingKraft(site, 3 + spareCount, logDirs)
+            : Layouts.kafkaOnZooKeeper(site, 3 + spareCount, logDirs);
     spares = brokers.subList(3, brokers.size());
     configure("offsets.topic.replication.factor", "3");
     configure("transaction.state.log.num.partitions", "2");
@@ -266,7 +270,10 @@ final class BalanceSite implements AutoCloseable {
                     .filter(
                         entry ->
                             !entry.isDefault()
-                                && entry.name().matches(".*(throttled|balance\\.run).*"))
+                                && entry
+                                    .name()
+                                    .matches(
+                                        ".*(throttled|dirs\\.io|castellan\\.balance\\.(?!v1\\.drained)|castellan_).*"))
                     .forEach(
                         entry ->
                             found.add(resource.name() + " " + entry.name() + "=" + entry.value())));

@@ -103,10 +103,10 @@ final class Layouts {
   }
 
   /** Returns brokers of which the first three are also the controllers. */
-  static List<Machine> growingKraft(Site site, int count) {
+  static List<Machine> growingKraft(Site site, int count, String... logDirs) {
     List<Machine> nodes = site.add("node", count, Layouts::startKraft);
     for (Machine node : nodes) {
-      defineBroker(site, node, node.id <= 3, "a");
+      defineBroker(site, node, node.id <= 3, logDirs);
       defineKraft(site, node, node.id <= 3 ? "broker,controller" : "broker", nodes.subList(0, 3));
     }
     return nodes;

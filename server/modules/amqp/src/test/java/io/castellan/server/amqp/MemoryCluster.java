@@ -24,7 +24,9 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -58,6 +60,7 @@ public final class MemoryCluster implements AutoCloseable {
   private final Map<Integer, AmqpServer> servers = new ConcurrentHashMap<>();
   private final AtomicReference<Throwable> laneFailure = new AtomicReference<>();
   private final AtomicLong skippedMs = new AtomicLong();
+  private final Set<Integer> emptied = Collections.synchronizedSet(new HashSet<>());
   private volatile Map<Integer, Set<String>> kafkaTopics = Map.of();
   private final Clock clock =
       new Clock() {
@@ -217,6 +220,21 @@ public final class MemoryCluster implements AutoCloseable {
     public Registration registration(int brokerId) {
       return new Registration(
           brokers.containsKey(brokerId) ? BrokerStatus.LIVE : BrokerStatus.DOWN, "", false);
+    }
+
+    @Override
+    public boolean isEmptied() {
+      return emptied.contains(brokerId());
+    }
+
+    @Override
+    public CompletableFuture<Void> setEmptied(boolean isSet) {
+      if (isSet) {
+        emptied.add(brokerId());
+      } else {
+        emptied.remove(brokerId());
+      }
+      return CompletableFuture.completedFuture(null);
     }
 
     @Override

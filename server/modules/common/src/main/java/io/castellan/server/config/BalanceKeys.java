@@ -7,41 +7,55 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The keys in the brokers' default dynamic config in which {@code castellan rebalance} and {@code
- * drain} record their state. The data is in the names, because Apache Kafka accepts unknown keys
- * but does not show their values.
+ * The dynamic broker configs in which {@code castellan rebalance} and {@code drain} record their
+ * state. Each key states one fact and has the value {@code true}, because Apache Kafka stores
+ * unknown keys but does not show their values. docs/balancing.md lists them.
  */
 public final class BalanceKeys {
+  /** Starts the keys of every version. */
   public static final String PREFIX = "castellan.balance.";
 
-  /** Starts the key of an unfinished run. */
-  public static final String RUN = PREFIX + "run.";
+  public static final String V1 = PREFIX + "v1.";
+  public static final String VALUE = "true";
 
-  /** The value of a {@link #drainedKey}, which limits nothing. */
-  public static final String DRAINED_VALUE = Integer.toString(Integer.MAX_VALUE);
+  /** Starts the key of an unfinished run, among the brokers' defaults. */
+  public static final String RUN = V1 + "run.";
 
-  private static final Pattern DRAINED =
-      Pattern.compile("listener\\.name\\.castellan_drained_(\\d{1,10})\\.max\\.connections");
+  /** Precedes the id of a drained broker, among the brokers' defaults. */
+  public static final String DRAINED = V1 + "drained.broker.";
+
+  /** Precedes the key of a throttle rate that a run has set on the same broker. */
+  public static final String OWNS = V1 + "owns.";
+
+  /** Set by a broker on itself when another tool has reassigned all its replicas. */
+  public static final String EMPTIED = V1 + "emptied";
+
+  public static final String DOCUMENTATION =
+      "State of castellan rebalance and castellan drain. Their option --cancel removes it.";
+
+  private static final Pattern DRAINED_KEY =
+      Pattern.compile(Pattern.quote(DRAINED) + "(\\d{1,10})");
+  private static final Pattern VERSIONED = Pattern.compile(Pattern.quote(PREFIX) + "v\\d+\\..*");
 
   private BalanceKeys() {}
-
-  /**
-   * Returns the key that marks a broker as drained: the connection limit of a listener that does
-   * not exist. The mark can stay for ever, so it must be a key that Apache Kafka knows. Before 4.0,
-   * kafka-configs.sh refuses to alter a config that has a hidden value.
-   */
-  public static String drainedKey(int brokerId) {
-    return "listener.name.castellan_drained_" + brokerId + ".max.connections";
-  }
 
   public static Set<Integer> drained(Collection<String> keys) {
     Set<Integer> ids = new TreeSet<>();
     for (String key : keys) {
-      Matcher mark = DRAINED.matcher(key);
+      Matcher mark = DRAINED_KEY.matcher(LegacyBalanceKeys.upgrade(key));
       if (mark.matches() && Long.parseLong(mark.group(1)) <= Integer.MAX_VALUE) {
         ids.add(Integer.valueOf(mark.group(1)));
       }
     }
     return ids;
+  }
+
+  public static boolean isRun(String key) {
+    return LegacyBalanceKeys.upgrade(key).startsWith(RUN);
+  }
+
+  /** Returns whether a later release has written a key, in a version that this one cannot read. */
+  public static boolean isNewer(String key) {
+    return !key.startsWith(V1) && VERSIONED.matcher(key).matches();
   }
 }

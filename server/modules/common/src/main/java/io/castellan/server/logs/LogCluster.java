@@ -78,6 +78,12 @@ public interface LogCluster {
   /** Returns whether {@code castellan drain} or another balancing run is unfinished. */
   boolean isBalancing();
 
+  /** Returns whether this broker's own config has {@code castellan.balance.v1.emptied}. */
+  boolean isEmptied();
+
+  /** Sets or deletes that key. */
+  CompletableFuture<Void> setEmptied(boolean emptied);
+
   /** Returns false under {@code rabbitmq-server}, whose broker no Kafka client can reach. */
   boolean hasKafkaPort();
 

@@ -148,17 +148,18 @@ public final class AutoBalancer implements BalanceRun.Listener {
   public void onStarted(Move move) {
     policy.onMoved(move, Clock.SYSTEM.monotonicMs());
     String reason =
-        Stream.concat(move.removing().stream(), move.adding().stream())
+        Stream.concat(move.removing().stream(), move.copying().stream())
             .map(reasons::get)
             .filter(Objects::nonNull)
             .findFirst()
             .orElse("its broker is drained, or makes room for other moves");
     log.info(
-        "Moving a partition because {} partition={} from={} to={}",
+        "Moving a partition because {} partition={} from={} to={} directories={}",
         reason,
         move.partition(),
         move.from(),
-        move.to());
+        move.to(),
+        move.directories());
   }
 
   @Override

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "rebalance",
     description =
-        "Shows a plan that evens out the brokers' disk use, traffic, replicas and leaders. Nothing moves without --execute.",
+        "Shows a plan that evens out the disks, the traffic, and each topic's replicas and leaders. Nothing moves without --execute.",
     footer = "Exit codes: 0 success, 1 refused or failed, 2 invalid arguments.")
 public final class BalanceOptions implements CommandAction {
   /** The options of {@code castellan drain}. */
@@ -83,13 +83,14 @@ public final class BalanceOptions implements CommandAction {
   @Option(
       names = "--throttle",
       paramLabel = "MIB_PER_S",
-      description = "What each broker may send and receive for the moves, in MiB/s (default: 50)")
+      description =
+          "What each broker may send, receive and copy between its disks, in MiB/s (default: 50)")
   double throttleMib = 50;
 
   @Option(
       names = "--max-disk-use",
       paramLabel = "PERCENT",
-      description = "Fill no broker beyond this (default: 85)")
+      description = "Fill no disk beyond this (default: 85)")
   int maxDiskPercent = PlanLimits.DEFAULT_DISK_PERCENT;
 
   @Option(

@@ -4,6 +4,8 @@ import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static io.castellan.server.text.NumberAndTimeFormatter.list;
 
 import io.castellan.server.balance.core.ClusterLoad;
+import io.castellan.server.balance.core.Disk;
+import io.castellan.server.balance.core.DiskChange;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
@@ -12,10 +14,9 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,11 +91,15 @@ public record BalancePlan(
         goal, limits, cluster, moves, resumed, warnings, drains ? check.obstacle(leaving) : null);
   }
 
-  /** Returns the reassignments in progress, and fails unless a run has started all of them. */
+  /** Returns a run's moves in progress, and fails if another tool is reassigning partitions. */
   static List<Move> ownMoves(ClusterClient client, BalanceState state, LoadSnapshot snapshot) {
     Set<Move> others = new LinkedHashSet<>(snapshot.ongoing().values());
     List<Move> own =
-        state.unfinished() == null ? List.of() : new MoveThrottle(client).owned(others);
+        state.unfinished() == null
+            ? List.of()
+            : new MoveThrottle(client)
+                .owned(
+                    Stream.concat(others.stream(), snapshot.load().diskMoves().stream()).toList());
     own.forEach(others::remove);
     if (!others.isEmpty()) {
       // A run that is still alive takes a move off the lists as soon as it is complete.
@@ -116,7 +121,7 @@ public record BalancePlan(
       PlanLimits limits) {
     List<String> warnings = new ArrayList<>();
     List<Integer> unknown = new ArrayList<>();
-    Map<Integer, ClusterLoad.Share> after = cluster.after(moves).shares();
+
     cluster
         .brokers()
         .forEach(
@@ -133,15 +138,28 @@ public record BalancePlan(
                     "Broker "
                         + id
                         + " is left out, because its log directories are offline or cordoned.");
-              } else if (broker.capacityBytes() == ClusterLoad.UNLIMITED) {
-                unknown.add(id);
-              } else if (Objects.requireNonNull(after.get(id)).bytes()
-                  > limits.maxDiskUse() * broker.capacityBytes()) {
+              } else if (!broker.offlinePaths().isEmpty()
+                  && goal.kind() != BalanceGoal.Kind.DRAIN) {
                 warnings.add(
-                    "Broker %d stays more than %d%% full."
-                        .formatted(id, Math.round(100 * limits.maxDiskUse())));
+                    "Broker %d is left out, because %s is offline. Repair it, or drain the broker."
+                        .formatted(id, list(broker.offlinePaths())));
+              } else if (!broker.disks().stream().allMatch(Disk::hasSize)) {
+                unknown.add(id);
+              } else if (broker.disks().stream().anyMatch(Disk::mayBeShared) && !moves.isEmpty()) {
+                warnings.add(
+                    "The plan takes the nearly empty directories of broker %d for separate disks. If they share one, the run stops at the limit."
+                        .formatted(id));
               }
             });
+    for (DiskChange change : DiskChange.of(cluster, moves)) {
+      if (!leaving.contains(change.broker())
+          && change.disk().use(change.bytesAfter()) > limits.maxDiskUse()) {
+        warnings.add(
+            "Broker %d stays more than %d%% full in %s."
+                .formatted(
+                    change.broker(), Math.round(100 * limits.maxDiskUse()), change.disk().name()));
+      }
+    }
     if (!unknown.isEmpty() && !moves.isEmpty()) {
       warnings.add(
           "Broker "

@@ -4,12 +4,14 @@ import static io.castellan.server.text.NumberAndTimeFormatter.duration;
 import static io.castellan.server.text.NumberAndTimeFormatter.list;
 
 import io.castellan.server.balance.core.ClusterLoad;
+import io.castellan.server.balance.core.DiskChange;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.MoveScheduler;
 import io.castellan.server.balance.core.MoveTracker;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.ReassignmentPlanner;
 import io.castellan.server.balance.core.TimeLeft;
+import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -24,6 +26,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +46,12 @@ public final class BalanceRun {
 
   /** Unanswered requests are retried for at least this long, which outlasts a broker's session. */
   private static final long MIN_RETRY_MS = 60_000;
+
+  /** Outlasts the default of {@code log.segment.delete.delay.ms}. */
+  private static final long DELETION_WAIT_MS = 75_000;
+
+  private static final String DELETION_PENDING =
+      "the brokers have yet to delete the old copies, which takes about a minute";
 
   private static final String STALLED =
       "the new replicas are not gaining on their leaders, so the throttle may be too low";
@@ -70,9 +79,14 @@ public final class BalanceRun {
   private final Set<PartitionId> unelected = new TreeSet<>();
   private final TimeLeft timeLeft = new TimeLeft();
 
-  /** Logs grow while the run lasts, so it stops only halfway between the plan's limit and full. */
+  /**
+   * Logs grow while the run lasts, so it cancels moves only halfway between the plan's limit and
+   * full.
+   */
   private final double maxDiskUse;
 
+  private final List<DiskChange> disks;
+  private long movedAtMs = Clock.SYSTEM.monotonicMs();
   private boolean rateIsSet;
   private long amqpBacklog;
   private long unblockedAtMs = Clock.SYSTEM.monotonicMs();
@@ -96,6 +110,7 @@ public final class BalanceRun {
     this.listener = listener;
     this.throttle = new MoveThrottle(client);
     this.maxDiskUse = (1 + plan.limits().maxDiskUse()) / 2;
+    this.disks = DiskChange.of(plan.cluster(), plan.moves());
     plan.requireComplete();
     ReassignmentCalls.start(client, List.of()); // Fails without the permission.
     throttle.requireAllowed(plan.moves());
@@ -131,6 +146,14 @@ public final class BalanceRun {
           () -> {
             new DrainCheck(client, new LoadSnapshot(client), plan.goal().brokers())
                 .canSwitchOff(outcome::add);
+            if (new ConfigAdmin(client)
+                .describedByEach(BalanceKeys.DRAINED)
+                .anyMatch(mark -> mark.value() == null)) {
+              outcome.add(
+                  "Run "
+                      + plan.goal().command()
+                      + " --cancel once it is off. Until then, kafka-configs.sh before 4.0 cannot alter the default config through Apache's brokers.");
+            }
             return true;
           });
     }
@@ -142,6 +165,7 @@ public final class BalanceRun {
    * moves.
    */
   private boolean cleanUp(boolean releases) {
+    throttle.handOver();
     BalanceState.Claim current = BalanceState.fetch(client).claim();
     if (current == null || current.cancels() || current.equals(claim)) {
       RunCanceller.undo(client, moves.active(), listener::onNotice);
@@ -189,18 +213,30 @@ public final class BalanceRun {
     ClusterLoad cluster = snapshot.load().withTraffic(this::plannedTraffic);
     long nowMs = Clock.SYSTEM.monotonicMs();
     // The run that this one has fenced may have started another batch since the plan was made.
-    throttle.owned(others(snapshot)).forEach(moves::onStarted);
+    throttle
+        .owned(
+            Stream.concat(snapshot.ongoing().values().stream(), cluster.diskMoves().stream())
+                .filter(move -> !moves.isActive(move))
+                .toList())
+        .forEach(moves::onStarted);
     moves
         .update(cluster, snapshot.ongoing(), nowMs, listener::onNotice)
-        .forEach(move -> unelected.add(move.partition()));
+        .forEach(
+            move -> {
+              movedAtMs = nowMs;
+              if (move.reassigns()) {
+                unelected.add(move.partition());
+              }
+            });
     elect(cluster);
 
-    String obstacle = checkActive(snapshot);
+    MoveScheduler scheduler =
+        new MoveScheduler(cluster, moves.active(), bytesPerSecond, plan.limits().maxDiskUse());
+    String obstacle = checkActive(snapshot, scheduler);
     boolean yields = !others(snapshot).isEmpty();
     List<Move> batch = List.of();
     if (obstacle == null && !yields && !moves.isUnsettled()) {
-      MoveScheduler scheduler =
-          new MoveScheduler(cluster, moves.active(), bytesPerSecond, maxDiskUse);
+
       batch = scheduler.next(moves.pending());
       if (batch.isEmpty() && moves.active().isEmpty() && !moves.open().isEmpty()) {
         obstacle = scheduler.obstacle(moves.pending().get(0));
@@ -218,6 +254,9 @@ public final class BalanceRun {
     if (reached && plan.goal().kind() == BalanceGoal.Kind.DRAIN) {
       waitingFor = finishDrain(state, snapshot, waitingFor);
       reached = waitingFor == null && moves.open().isEmpty();
+    } else if (reached && awaitsDeletion(cluster, nowMs)) {
+      waitingFor = DELETION_PENDING;
+      reached = false;
     } else if (reached && plan.goal().kind() == BalanceGoal.Kind.REBALANCE) {
       unelected.addAll(cluster.partitions().keySet());
       elect(cluster);
@@ -235,6 +274,14 @@ public final class BalanceRun {
     }
     report(snapshot, waitingFor, nowMs);
     return reached;
+  }
+
+  private boolean awaitsDeletion(ClusterLoad cluster, long nowMs) {
+    return nowMs - movedAtMs < DELETION_WAIT_MS
+        && disks.stream()
+            .anyMatch(
+                disk ->
+                    disk.awaitsDeletion(cluster, moves.doneBytes(), plan.limits().maxDiskUse()));
   }
 
   private BalanceState requireClaim() {
@@ -256,12 +303,12 @@ public final class BalanceRun {
   }
 
   /** Returns what the run must wait for, or null. A disk that is filling cannot be waited for. */
-  private @Nullable String checkActive(LoadSnapshot snapshot) {
+  private @Nullable String checkActive(LoadSnapshot snapshot, MoveScheduler scheduler) {
     for (Move move : moves.active()) {
-      Optional<Integer> full = snapshot.fullTarget(move, maxDiskUse);
+      Optional<Integer> full = scheduler.fullTarget(move, maxDiskUse);
       if (full.isPresent()) {
         throw new PlanException(
-            "Gave up: the disk of broker %d that receives %s is more than %d%% full."
+            "Gave up: the disk of broker %d that receives %s would be more than %d%% full."
                 .formatted(full.get(), move.partition(), (int) (100 * maxDiskUse)));
       }
     }
@@ -288,8 +335,12 @@ public final class BalanceRun {
    */
   private @Nullable String start(List<Move> batch) {
     List<Move> throttled = Stream.concat(moves.active().stream(), batch.stream()).toList();
-    if (!rateIsSet && throttled.stream().anyMatch(move -> !move.adding().isEmpty())) {
-      Set<Integer> foreign = throttle.setRate(bytesPerSecond);
+    if (!rateIsSet && throttled.stream().anyMatch(move -> !move.copying().isEmpty())) {
+      Set<Integer> relocating =
+          moves.remaining().stream()
+              .flatMap(move -> move.relocating().stream())
+              .collect(Collectors.toSet());
+      Set<Integer> foreign = throttle.setRate(bytesPerSecond, relocating);
       rateIsSet = true;
       if (!foreign.isEmpty()) {
         listener.onNotice(
@@ -300,8 +351,7 @@ public final class BalanceRun {
     } else if (rateIsSet && !batch.isEmpty()) {
       throttle.restoreRate(bytesPerSecond);
     }
-    requireClaim();
-    throttle.apply(throttled);
+    throttle.apply(requireClaim(), throttled);
     if (batch.isEmpty()) {
       return null;
     }
@@ -348,17 +398,17 @@ public final class BalanceRun {
       return waitingFor == null && moves.open().isEmpty() ? "replicas are left" : waitingFor;
     }
     if (unmarked) {
-      BalanceState.setDrained(client, brokers, true);
+      state.markDrained(client, brokers);
     }
     return brokers.stream().anyMatch(check::hasAmqp) ? AMQP_PENDING : waitingFor;
   }
 
   private void report(LoadSnapshot snapshot, @Nullable String waitingFor, long nowMs) {
-    long total = moves.doneBytes() + snapshot.load().bytesToCopy(moves.open());
+    long total = moves.doneBytes() + snapshot.load().bytesToCopy(moves.remaining());
     long copied = Math.min(total, moves.doneBytes() + snapshot.copiedBytes(moves.active()));
     timeLeft.record(
         total - copied,
-        MoveScheduler.backlogs(snapshot.load(), moves.open(), snapshot::size),
+        MoveScheduler.backlogs(snapshot.load(), moves.remaining(), snapshot::copiedBytes),
         nowMs);
     Long leftMs = timeLeft.estimateMs();
     String delay = waitingFor;

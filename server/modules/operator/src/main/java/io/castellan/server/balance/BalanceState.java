@@ -2,15 +2,19 @@ package io.castellan.server.balance;
 
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.config.BalanceKeys;
+import io.castellan.server.config.LegacyBalanceKeys;
 import io.castellan.server.kafkaclient.ClusterClient;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -21,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * What the cluster has recorded in the {@link BalanceKeys}.
  *
  * <p>As with transactional ids, a run with a higher epoch fences the earlier one, which checks
- * before each change. So a killed run leaves no lock to wait for.
+ * before each change. So a killed run leaves no lock to wait for. Configs have no compare-and-set,
+ * so each run writes a key of its own, and all readers rank the keys alike.
  */
 public final class BalanceState {
   /** For a user who may not read the state. */
@@ -30,25 +35,39 @@ public final class BalanceState {
   private static final Pattern RUN =
       Pattern.compile(
           Pattern.quote(BalanceKeys.RUN)
-              + "(\\d{1,18})\\.(rebalance|drain|auto)((?:\\.\\d{1,10})*+)(\\.cancel)?");
+              + "(rebalance|drain|auto)(?:\\.brokers)?((?:\\.\\d{1,10})*+)\\.epoch\\.(\\d{1,18})\\.owner\\.(\\w+)(\\.cancelling)?");
 
-  private static final int MAX_STEP = 1_000_000;
+  /** Of two that start at once, an operator wins against the automatic balancer. */
+  private static final Comparator<Claim> RANK =
+      Comparator.comparingLong(Claim::epoch)
+          .thenComparing(claim -> claim.cancels || claim.goal.kind() != BalanceGoal.Kind.AUTO)
+          .thenComparing(Claim::owner);
 
-  /** The entry of a run, or of the command that cancels it. */
-  record Claim(long epoch, BalanceGoal goal, boolean cancels) {
+  /**
+   * The entry of a run, or of the command that cancels it.
+   *
+   * @param owner a random id
+   */
+  record Claim(long epoch, String owner, BalanceGoal goal, boolean cancels) {
     String key() {
       return BalanceKeys.RUN
+          + kind()
+          + MoveRecord.formatBrokers(goal.brokers())
+          + ".epoch."
           + epoch
-          + "."
-          + goal.kind().name().toLowerCase(Locale.ROOT)
-          + goal.brokers().stream().map(id -> "." + id).collect(Collectors.joining())
-          + (cancels ? ".cancel" : "");
+          + ".owner."
+          + owner
+          + (cancels ? ".cancelling" : "");
+    }
+
+    private String kind() {
+      return goal.kind().name().toLowerCase(Locale.ROOT);
     }
   }
 
   private final Set<String> keys;
 
-  private BalanceState(Set<String> keys) {
+  BalanceState(Set<String> keys) {
     this.keys = keys;
   }
 
@@ -68,26 +87,48 @@ public final class BalanceState {
   }
 
   @Nullable Claim claim() {
-    return claims().max(Comparator.comparingLong(Claim::epoch)).orElse(null);
+    return claims().max(RANK).orElse(null);
   }
 
   private Stream<Claim> claims() {
-    return keys.stream().map(RUN::matcher).filter(Matcher::matches).map(BalanceState::parse);
+    return keys.stream().flatMap(BalanceState::parse);
   }
 
-  private static Claim parse(Matcher key) {
-    SortedSet<Integer> brokers = new TreeSet<>();
-    Stream.of(key.group(3).split("\\."))
-        .skip(1)
-        .forEach(id -> brokers.add((int) Long.parseLong(id)));
-    return new Claim(
-        Long.parseLong(key.group(1)),
-        new BalanceGoal(BalanceGoal.Kind.valueOf(key.group(2).toUpperCase(Locale.ROOT)), brokers),
-        key.group(4) != null);
+  private static Stream<Claim> parse(String stored) {
+    return Stream.of(RUN.matcher(LegacyBalanceKeys.upgrade(stored)))
+        .filter(Matcher::matches)
+        .map(
+            key ->
+                new Claim(
+                    Long.parseLong(key.group(3)),
+                    key.group(4),
+                    new BalanceGoal(
+                        BalanceGoal.Kind.valueOf(key.group(1).toUpperCase(Locale.ROOT)),
+                        MoveRecord.parseBrokers(key.group(2))),
+                    key.group(5) != null));
+  }
+
+  Set<MoveRecord> records() {
+    return keys.stream().flatMap(key -> MoveRecord.parse(key).stream()).collect(Collectors.toSet());
+  }
+
+  /** Returns whether release 0.4 has begun the unfinished run, whose moves then have no records. */
+  boolean hasLegacyRun() {
+    return claims().collect(Collectors.groupingBy(Claim::epoch)).values().stream()
+        .anyMatch(
+            epoch -> epoch.stream().allMatch(claim -> claim.owner.equals(LegacyBalanceKeys.OWNER)));
   }
 
   /** Fails if a run with another goal is unfinished. The automatic balancer gives way. */
   void requireFreeFor(BalanceGoal goal) {
+    for (String key : keys) {
+      if (BalanceKeys.isNewer(key)) {
+        throw new PlanException(
+            "A later release of Castellan has set "
+                + key
+                + " in the brokers' default config. Use that release's command.");
+      }
+    }
     BalanceGoal other = unfinished();
     if (other != null && !other.equals(goal) && other.kind() != BalanceGoal.Kind.AUTO) {
       throw new PlanException(
@@ -96,23 +137,24 @@ public final class BalanceState {
     }
   }
 
-  /**
-   * Fences the present run. The epoch's step is random, so that two at once get different ones, and
-   * larger for an operator than for the automatic balancer.
-   */
+  /** Fences the present run. */
   Claim take(ClusterClient client, BalanceGoal goal, boolean cancels) {
     Claim last = claim();
-    int step =
-        ThreadLocalRandom.current().nextInt(1, MAX_STEP)
-            + (goal.kind() == BalanceGoal.Kind.AUTO ? 0 : MAX_STEP);
-    Claim next = new Claim((last == null ? 0 : last.epoch) + step, goal, cancels);
+    String owner = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
+    Claim next = new Claim(last == null ? 1 : last.epoch + 1, owner, goal, cancels);
     ConfigAdmin configs = new ConfigAdmin(client);
-    configs.alterDefaults(Map.of(next.key(), "true"));
+    configs.alterDefaults(Map.of(next.key(), BalanceKeys.VALUE));
     if (configs.defaultKeys().equals(keys)) {
       configs.alterDefaults(Map.of(next.key(), ""));
       throw new PlanException(
           "The broker that was asked has outdated metadata, as when its disk is full. Connect to another one.");
     }
+    boolean legacy = hasLegacyBroker(configs);
+    Map<String, String> changes = fetch(client).marks(Set.of(), legacy);
+    if (legacy) {
+      changes.putAll(LegacyBalanceKeys.run(next.epoch, next.kind(), goal.brokers(), cancels));
+    }
+    configs.alterDefaults(changes);
     return next;
   }
 
@@ -121,17 +163,48 @@ public final class BalanceState {
     if (keys.contains(own.key())) {
       new ConfigAdmin(client)
           .alterDefaults(
-              claims()
-                  .filter(claim -> claim.epoch <= own.epoch)
-                  .collect(Collectors.toMap(Claim::key, claim -> "")));
+              deleting(key -> parse(key).anyMatch(claim -> RANK.compare(claim, own) <= 0)));
     }
   }
 
-  /** Adds or removes brokers' marks. */
-  public static void setDrained(ClusterClient client, Set<Integer> brokers, boolean drained) {
-    Map<String, String> marks = new TreeMap<>();
-    brokers.forEach(
-        id -> marks.put(BalanceKeys.drainedKey(id), drained ? BalanceKeys.DRAINED_VALUE : ""));
-    new ConfigAdmin(client).alterDefaults(marks);
+  /** Marks brokers as drained. Only a run may call this. */
+  void markDrained(ClusterClient client, Set<Integer> brokers) {
+    ConfigAdmin configs = new ConfigAdmin(client);
+    configs.alterDefaults(marks(brokers, hasLegacyBroker(configs)));
+  }
+
+  void unmarkDrained(ClusterClient client, Set<Integer> brokers) {
+    new ConfigAdmin(client).alterDefaults(deletingMarks(brokers));
+  }
+
+  /** Returns the changes that mark further brokers, and bring all marks into the needed forms. */
+  private Map<String, String> marks(Set<Integer> further, boolean legacy) {
+    Set<Integer> brokers = new TreeSet<>(drained());
+    brokers.addAll(further);
+    Map<String, String> changes = deletingMarks(brokers);
+    for (int id : brokers) {
+      changes.put(BalanceKeys.DRAINED + id, BalanceKeys.VALUE);
+      changes.putAll(legacy ? LegacyBalanceKeys.drained(id) : Map.of());
+    }
+    changes
+        .entrySet()
+        .removeIf(change -> !change.getValue().isEmpty() && keys.contains(change.getKey()));
+    return changes;
+  }
+
+  private Map<String, String> deletingMarks(Set<Integer> brokers) {
+    return deleting(key -> !Collections.disjoint(BalanceKeys.drained(List.of(key)), brokers));
+  }
+
+  private Map<String, String> deleting(Predicate<String> selected) {
+    Map<String, String> changes = new TreeMap<>();
+    keys.stream().filter(selected).forEach(key -> changes.put(key, ""));
+    return changes;
+  }
+
+  private static boolean hasLegacyBroker(ConfigAdmin configs) {
+    return configs
+        .describedByEach(BalanceKeys.RUN)
+        .anyMatch(entry -> LegacyBalanceKeys.isNeededBy(entry.value(), entry.documentation()));
   }
 }

@@ -7,6 +7,7 @@ import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
 import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Invocation;
+import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClusterClient;
 import java.io.IOException;
@@ -104,7 +105,12 @@ final class BalanceTool {
       state.requireFreeFor(goal);
       RunCanceller.cancel(client, printer::onNotice);
     }
-    BalanceState.setDrained(client, marked, false);
+    BalanceState.fetch(client).unmarkDrained(client, marked);
+    for (int id : goal.brokers()) {
+      if (new ConfigAdmin(client).delete(id, BalanceKeys.EMPTIED)) {
+        marked.add(id);
+      }
+    }
     if (marked.isEmpty() && state.unfinished() == null) {
       printer.onNotice("There is nothing to cancel.");
     }

@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Reads and changes dynamic configs. A change waits a little for the brokers to apply it. */
 public final class ConfigAdmin {
@@ -33,6 +34,28 @@ public final class ConfigAdmin {
   /** Returns the keys of the default dynamic config of all brokers. */
   Set<String> defaultKeys() {
     return keys(client.sendToAnyBroker(describe(ConfigTarget.ALL_BROKERS)));
+  }
+
+  /** Returns the defaults that have a prefix, as each broker that responds describes them. */
+  Stream<DescribedConfig.Entry> describedByEach(String prefix) {
+    Map<Integer, KafkaCall<?, DescribedConfig>> calls = new TreeMap<>();
+    client
+        .liveBrokers()
+        .forEach(id -> calls.put(id, ConfigCalls.document(ConfigTarget.ALL_BROKERS)));
+    return client.sendToEach(calls, false, silent -> {}).values().stream()
+        .flatMap(config -> config.entries().stream())
+        .filter(entry -> entry.name().startsWith(prefix));
+  }
+
+  /** Deletes a key of a live broker's own config, and returns whether it was set. */
+  boolean delete(int brokerId, String key) {
+    boolean isSet =
+        client.liveBrokers().contains(brokerId)
+            && keys(client.send(brokerId, describe(ConfigTarget.broker(brokerId)))).contains(key);
+    if (isSet) {
+      alter(brokerId, Map.of(key, ""));
+    }
+    return isSet;
   }
 
   /** Changes the default config of all brokers. An empty value deletes its key. */

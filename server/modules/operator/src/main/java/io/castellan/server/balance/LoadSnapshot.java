@@ -14,7 +14,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -72,8 +71,30 @@ public final class LoadSnapshot {
               broker.nodeId(),
               disks
                   .computeIfAbsent(broker.nodeId(), id -> new BrokerDisks())
-                  .describe(broker, load.partitions().keySet()));
+                  .describe(
+                      broker.nodeId(),
+                      broker.rack(),
+                      load.partitions().keySet(),
+                      id -> isAssigned(broker.nodeId(), id)));
     }
+  }
+
+  private boolean isAssigned(int broker, PartitionId id) {
+    Move move = ongoing.get(id);
+    return load.partition(id).replicas().contains(broker)
+        || (move != null && move.from().contains(broker));
+  }
+
+  private Map<Integer, ClusterLoad.Location> locations(List<Integer> replicas, PartitionId id) {
+    Map<Integer, ClusterLoad.Location> locations = new HashMap<>();
+    for (int broker : replicas) {
+      BrokerDisks found = disks.get(broker);
+      ClusterLoad.Location location = found == null ? null : found.location(id);
+      if (location != null) {
+        locations.put(broker, location);
+      }
+    }
+    return Map.copyOf(locations);
   }
 
   private void add(PartitionId id, Metadata.Response.Partition partition) {
@@ -87,7 +108,8 @@ public final class LoadSnapshot {
                 partition.isrNodes(),
                 largest(partition.replicaNodes(), id),
                 0,
-                move != null || partition.leaderId() < 0));
+                move != null || partition.leaderId() < 0,
+                locations(partition.replicaNodes(), id)));
     if (!partition.offlineReplicas().isEmpty()) {
       offline.put(id, partition.offlineReplicas());
     }
@@ -105,7 +127,7 @@ public final class LoadSnapshot {
   /** Returns false for a broker that is down or has an offline directory. */
   boolean listsAllLogs(int broker) {
     BrokerDisks found = disks.get(broker);
-    return found != null && !found.hasOffline;
+    return found != null && found.listsAllLogs();
   }
 
   boolean hasAmqp() {
@@ -135,7 +157,7 @@ public final class LoadSnapshot {
     return found == null ? Stream.empty() : found.topics();
   }
 
-  long size(int broker, PartitionId id) {
+  private long size(int broker, PartitionId id) {
     BrokerDisks found = disks.get(broker);
     return found == null ? 0 : found.size(id);
   }
@@ -143,28 +165,28 @@ public final class LoadSnapshot {
   /** Returns what the new replicas of these moves have copied so far. */
   long copiedBytes(Collection<Move> moves) {
     return moves.stream()
-        .flatMapToLong(move -> move.adding().stream().mapToLong(id -> size(id, move.partition())))
+        .flatMapToLong(move -> move.copying().stream().mapToLong(id -> copiedBytes(id, move)))
         .sum();
   }
 
-  /** Returns a broker on which a move writes to a directory that is fuller than this, if any. */
-  Optional<Integer> fullTarget(Move move, double maxUse) {
-    return move.adding().stream()
-        .filter(
-            id -> disks.containsKey(id) && disks.get(id).directoryUse(move.partition()) > maxUse)
-        .findFirst();
+  long copiedBytes(int broker, Move move) {
+    BrokerDisks found = disks.get(broker);
+    return found != null && move.from().contains(broker)
+        ? found.futureSize(move.partition())
+        : size(broker, move.partition());
   }
 
   /** Returns why a move in progress cannot complete at present, or null. */
   @Nullable String obstacle(Move move) {
-    for (int id : move.to()) {
+    for (int id : move.reassigns() ? move.to() : move.relocating()) {
       if (!disks.containsKey(id)) {
         return "broker " + id + " is down";
-      } else if (offline.getOrDefault(move.partition(), List.of()).contains(id)) {
+      } else if (offline.getOrDefault(move.partition(), List.of()).contains(id)
+          || (!move.reassigns() && disks.get(id).location(move.partition()) == null)) {
         return "the replica of " + move.partition() + " on broker " + id + " is offline";
       }
     }
-    return load.partition(move.partition()).leader() < 0
+    return move.reassigns() && load.partition(move.partition()).leader() < 0
         ? move.partition() + " has no leader"
         : null;
   }

@@ -7,6 +7,8 @@ import static io.castellan.server.text.NumberAndTimeFormatter.number;
 
 import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.ClusterLoad.Share;
+import io.castellan.server.balance.core.Disk;
+import io.castellan.server.balance.core.DiskChange;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.MoveScheduler;
 import io.castellan.server.lane.Clock;
@@ -37,17 +39,20 @@ final class PlanPrinter implements BalanceRun.Listener {
     List<Move> moves = plan.moves();
     if (options.listsMoves && !moves.isEmpty()) {
       List<List<String>> rows =
-          new ArrayList<>(List.of(List.of("PARTITION", "REPLICAS", "TO COPY")));
+          new ArrayList<>(List.of(List.of("PARTITION", "REPLICAS", "TO COPY", "TO DIRECTORY")));
       for (Move move : moves) {
         rows.add(
             List.of(
                 move.partition().toString(),
                 change(move.from(), move.to(), List::toString),
-                bytes(cluster.bytesToCopy(List.of(move)))));
+                bytes(cluster.bytesToCopy(List.of(move))),
+                directories(move)));
       }
       table(rows);
     }
-    printBrokers(cluster, moves);
+    List<DiskChange> disks = DiskChange.of(cluster, moves);
+    printBrokers(cluster, moves, disks);
+    printDisks(cluster, disks);
     plan.warnings().forEach(this::onNotice);
     long leaderless =
         cluster.partitions().values().stream().filter(partition -> partition.leader() < 0).count();
@@ -64,7 +69,9 @@ final class PlanPrinter implements BalanceRun.Listener {
     moves.stream()
         .filter(
             move ->
-                cluster.partition(move.partition()).bytesPerSecond() * move.adding().size() >= rate)
+                cluster.partition(move.partition()).bytesPerSecond()
+                        * Math.max(move.adding().size(), move.relocating().isEmpty() ? 0 : 1)
+                    >= rate)
         .limit(1)
         .forEach(
             move ->
@@ -82,7 +89,7 @@ final class PlanPrinter implements BalanceRun.Listener {
     }
   }
 
-  private void printBrokers(ClusterLoad cluster, List<Move> moves) {
+  private void printBrokers(ClusterLoad cluster, List<Move> moves, List<DiskChange> disks) {
     Map<Integer, Share> planned = cluster.after(moves).shares();
     List<List<String>> rows = new ArrayList<>();
     rows.add(List.of("BROKER", "RACK", "DISK", "FULL", "WRITES/S", "REPLICAS", "LEADERS"));
@@ -92,8 +99,7 @@ final class PlanPrinter implements BalanceRun.Listener {
             (id, before) -> {
               Share after = planned.getOrDefault(id, Share.NONE);
               ClusterLoad.Broker broker = cluster.brokers().get(id);
-              long capacity =
-                  broker == null ? ClusterLoad.UNLIMITED : Math.max(1, broker.capacityBytes());
+
               rows.add(
                   List.of(
                       id + (broker == null ? " (down)" : ""),
@@ -101,17 +107,61 @@ final class PlanPrinter implements BalanceRun.Listener {
                           ? "-"
                           : LogMessageEscaper.escape(broker.rack()),
                       change(before, after, share -> bytes(share.bytes())),
-                      capacity == ClusterLoad.UNLIMITED
-                          ? "-"
-                          : change(
-                              before,
-                              after,
-                              share -> Math.round(100.0 * share.bytes() / capacity) + "%"),
+                      fullest(disks.stream().filter(disk -> disk.broker() == id).toList()),
                       change(before, after, share -> bytes(share.bytesPerSecond())),
                       change(before, after, share -> number(share.replicas())),
                       change(before, after, share -> number(share.leaders()))));
             });
     table(rows);
+  }
+
+  private void printDisks(ClusterLoad cluster, List<DiskChange> disks) {
+    List<List<String>> rows = new ArrayList<>();
+    rows.add(List.of("BROKER", "DIRECTORY", "SIZE", "OTHER FILES", "LOGS", "FULL"));
+    for (DiskChange each : disks) {
+      Disk disk = each.disk();
+      rows.add(
+          List.of(
+              Integer.toString(each.broker()),
+              LogMessageEscaper.escape(disk.name()) + (disk.isOpen() ? "" : " (cordoned)"),
+              disk.hasSize() ? bytes(disk.totalBytes()) : "-",
+              disk.hasSize() ? bytes(Math.max(0, disk.foreignBytes())) : "-",
+              change(each.bytesBefore(), each.bytesAfter(), size -> bytes(size)),
+              fullest(List.of(each))));
+    }
+    for (ClusterLoad.Broker broker : cluster.brokers().values()) {
+      for (String path : broker.offlinePaths()) {
+        rows.add(
+            List.of(
+                Integer.toString(broker.id()),
+                LogMessageEscaper.escape(path) + " (offline)",
+                "-",
+                "-",
+                "-",
+                "-"));
+      }
+    }
+    table(rows);
+  }
+
+  private static String fullest(List<DiskChange> disks) {
+    double before = -1;
+    double after = -1;
+    for (DiskChange each : disks) {
+      if (each.disk().hasSize()) {
+        before = Math.max(before, each.disk().use(each.bytesBefore()));
+        after = Math.max(after, each.disk().use(each.bytesAfter()));
+      }
+    }
+    return before < 0 ? "-" : change(before, after, use -> Math.round(100 * use) + "%");
+  }
+
+  private static String directories(Move move) {
+    return move.directories().isEmpty()
+        ? "-"
+        : move.directories().entrySet().stream()
+            .map(each -> each.getKey() + ":" + LogMessageEscaper.escape(each.getValue()))
+            .collect(Collectors.joining(" "));
   }
 
   private static <T> String change(T before, T after, Function<T, String> format) {

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Lists, starts and cancels reassignments (KIP-455), and elects preferred leaders. A request can
- * succeed in part, so each returns the failures of its partitions.
+ * Lists, starts and cancels reassignments (KIP-455) and moves between disks (KIP-113), and elects
+ * preferred leaders. A request can succeed in part, so each returns the failures of its partitions.
  */
 public final class ReassignmentCalls {
 
@@ -34,8 +34,38 @@ public final class ReassignmentCalls {
         .collect(Collectors.toCollection(ArrayList::new));
   }
 
+  /**
+   * Starts {@link Move#steps}. A broker learns a new replica's directory before it gets the
+   * replica.
+   */
   public static Map<PartitionId, ClusterException> start(ClusterClient client, List<Move> moves) {
-    return alter(client, moves, false);
+    Map<Integer, Map<PartitionId, String>> paths = new TreeMap<>();
+    for (Move move : moves) {
+      move.directories()
+          .forEach(
+              (id, path) ->
+                  paths.computeIfAbsent(id, key -> new TreeMap<>()).put(move.partition(), path));
+    }
+    Map<PartitionId, ClusterException> failures = new TreeMap<>();
+    paths.forEach((id, own) -> failures.putAll(setDirectories(client, id, own)));
+    failures.putAll(
+        alter(
+            client,
+            moves.stream()
+                .filter(move -> move.reassigns() && !failures.containsKey(move.partition()))
+                .toList(),
+            false));
+    return failures;
+  }
+
+  static Map<PartitionId, ClusterException> setDirectories(
+      ClusterClient client, int broker, Map<PartitionId, String> paths) {
+    Map<PartitionId, AdminError> results =
+        new TreeMap<>(client.send(broker, PartitionCalls.alterLogDirs(paths)));
+    results
+        .values()
+        .removeIf(e -> e.is(ErrorCode.REPLICA_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER));
+    return failures(results, "set broker " + broker + "'s log directory");
   }
 
   public static Map<PartitionId, ClusterException> cancel(ClusterClient client, List<Move> moves) {

@@ -2,16 +2,21 @@ package io.castellan.server.balance;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
+import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Undoes a run's moves in progress, and removes its throttle. */
@@ -33,9 +38,7 @@ public final class RunCanceller {
     notices.accept("Cancelled the " + goal + ".");
   }
 
-  /**
-   * Takes the moves that the caller has started, which it knows better than the topics' lists do.
-   */
+  /** Takes the moves that the caller has started, which it knows better than the records do. */
   static void undo(ClusterClient client, List<Move> known, Consumer<String> notices) {
     MoveThrottle throttle = new MoveThrottle(client);
     List<Move> own = new ArrayList<>(ReassignmentCalls.ongoing(client));
@@ -56,13 +59,64 @@ public final class RunCanceller {
     }
     Collection<ClusterException> failures = ReassignmentCalls.cancel(client, own).values();
     failures.forEach(failure -> notices.accept(failure.getMessage()));
+    int undone = own.size() - failures.size() + undoDiskMoves(client, notices);
     throttle.remove();
-    if (!own.isEmpty()) {
+    if (undone > 0) {
       notices.accept(
           "Undid "
-              + count(own.size() - failures.size(), "move")
+              + count(undone, "move")
               + " in progress, and removed the throttle. Completed moves stay.");
     }
+  }
+
+  /** Sends each replica to the directory that it is in, and returns how many were moving. */
+  private static int undoDiskMoves(ClusterClient client, Consumer<String> notices) {
+    Map<Integer, List<PartitionId>> byBroker =
+        BalanceState.fetch(client).records().stream()
+            .filter(record -> record.kind() == MoveRecord.Kind.DISK_MOVE)
+            .collect(
+                Collectors.groupingBy(
+                    record -> record.brokers().first(),
+                    Collectors.mapping(MoveRecord::partition, Collectors.toList())));
+    int undone = 0;
+    for (var each : byBroker.entrySet()) {
+      int broker = each.getKey();
+      if (client.liveBrokers().contains(broker)) {
+        undone += stayPut(client, broker, each.getValue(), notices);
+        // A move that completed just before that request is now on its way back.
+        stayPut(client, broker, each.getValue(), repeated -> {});
+      } else {
+        notices.accept(
+            "Broker "
+                + broker
+                + " is down. It completes the moves between its disks when it returns.");
+      }
+    }
+    return undone;
+  }
+
+  private static int stayPut(
+      ClusterClient client, int broker, List<PartitionId> partitions, Consumer<String> notices) {
+    BrokerDisks disks = new BrokerDisks(client.send(broker, PartitionCalls.logDirs(partitions)));
+    Map<PartitionId, String> paths = new HashMap<>();
+    Set<PartitionId> moving = new HashSet<>();
+    for (PartitionId id : partitions) {
+      ClusterLoad.Location location = disks.location(id);
+      if (location != null) {
+        paths.put(id, location.current());
+        if (location.isMoving()) {
+          moving.add(id);
+        }
+      }
+    }
+    ReassignmentCalls.setDirectories(client, broker, paths)
+        .forEach(
+            (id, failure) -> {
+              if (moving.remove(id)) {
+                notices.accept(failure.getMessage());
+              }
+            });
+    return moving.size();
   }
 
   private static Map<PartitionId, List<Integer>> isrs(ClusterClient client, List<Move> moves) {

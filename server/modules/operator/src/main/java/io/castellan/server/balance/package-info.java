@@ -4,7 +4,8 @@
  *
  * <p>A run keeps no local state that matters. The controller has the moves in progress, and dynamic
  * configs say whose they are. A run that resumes plans the rest again. A topic or a group would be
- * a tidier place for that state, but cannot be written while the disk to be relieved is full.
+ * a tidier place for that state, but cannot be written while the disk to be relieved is full or its
+ * leader is dead, and would need further ACLs.
  */
 @NullMarked
 package io.castellan.server.balance;

@@ -1,6 +1,7 @@
 package io.castellan.server.amqp.catalog;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -112,8 +113,18 @@ class ClusterMembershipTest {
         cluster.setKafkaTopics(topics);
         watcher.scan();
         drained.add(watcher.isDrained());
+        assertEquals(watcher.isDrained(), cluster.broker(0).isEmptied());
       }
       assertEquals(List.of(false, false, false, false, true, true, false), drained);
+
+      cluster.setKafkaTopics(moved);
+      watcher.scan();
+      DrainWatcher restarted = new DrainWatcher(cluster.broker(0), new Definitions());
+      restarted.scan();
+      assertTrue(restarted.isDrained());
+      cluster.broker(0).setEmptied(false).join();
+      restarted.scan();
+      assertFalse(restarted.isDrained());
     }
   }
 

@@ -187,7 +187,14 @@ public record ConfigDescription(
     if (name.startsWith(BalanceKeys.PREFIX)) {
       // Older releases of kafka-configs.sh refuse to alter a config that has a redacted value.
       return new ConfigDescription(
-          name, null, synonyms.get(0).value(), source(synonyms), false, false, synonyms, "");
+          name,
+          null,
+          synonyms.get(0).value(),
+          source(synonyms),
+          false,
+          false,
+          synonyms,
+          BalanceKeys.DOCUMENTATION);
     }
     ConfigKey rate = ReplicationThrottleConfigKeys.find(name);
     return rate == null

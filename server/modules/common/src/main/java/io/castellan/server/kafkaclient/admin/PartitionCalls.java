@@ -3,6 +3,7 @@ package io.castellan.server.kafkaclient.admin;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignablePartition;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
+import io.castellan.kafka.protocol.message.AlterReplicaLogDirs;
 import io.castellan.kafka.protocol.message.DeleteRecords;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.ElectLeaders;
@@ -122,6 +123,37 @@ public final class PartitionCalls {
             ? null
             : PartitionId.byTopic(partitions, DescribeLogDirs.Request.DescribableLogDirTopic::new);
     return KafkaCall.of(new DescribeLogDirs.Request(topics), DescribeLogDirs.Response.class);
+  }
+
+  /**
+   * Asks a broker to move its replicas to other log directories (KIP-113). For one that it does not
+   * have, it responds with an error, but remembers where to create it.
+   */
+  public static KafkaCall<?, Map<PartitionId, AdminError>> alterLogDirs(
+      Map<PartitionId, String> paths) {
+    Map<String, List<PartitionId>> byPath = new TreeMap<>();
+    paths.forEach((id, path) -> byPath.computeIfAbsent(path, key -> new ArrayList<>()).add(id));
+    List<AlterReplicaLogDirs.Request.AlterReplicaLogDir> dirs = new ArrayList<>();
+    byPath.forEach(
+        (path, ids) ->
+            dirs.add(
+                new AlterReplicaLogDirs.Request.AlterReplicaLogDir(
+                    path,
+                    PartitionId.byTopic(
+                        ids, AlterReplicaLogDirs.Request.AlterReplicaLogDirTopic::new))));
+    return KafkaCall.of(new AlterReplicaLogDirs.Request(dirs), AlterReplicaLogDirs.Response.class)
+        .map(
+            response -> {
+              Map<PartitionId, AdminError> errors = new TreeMap<>();
+              for (var topic : response.results()) {
+                for (var each : topic.partitions()) {
+                  errors.put(
+                      new PartitionId(topic.topicName(), each.partitionIndex()),
+                      AdminError.of(each.errorCode(), null));
+                }
+              }
+              return AdminError.complete(paths.keySet(), errors, AdminError.NONE);
+            });
   }
 
   private static List<Integer> without(List<Integer> replicas, List<Integer> excluded) {

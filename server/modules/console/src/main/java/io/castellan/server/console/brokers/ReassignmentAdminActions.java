@@ -93,9 +93,14 @@ final class ReassignmentAdminActions {
       throw OperationException.conflict(
           "The " + state.unfinished() + " is unfinished. Continue it in batches, or cancel it.");
     }
-    List<Move> moves = plan.moves();
-    if (moves.isEmpty()) {
+    // Only a run can follow and cancel moves between disks. No reassignment depends on them.
+    List<Move> steps = plan.moves().stream().flatMap(move -> move.steps().stream()).toList();
+    List<Move> moves = steps.stream().filter(Move::reassigns).toList();
+    if (steps.isEmpty()) {
       return "The plan has no moves.";
+    } else if (moves.isEmpty()) {
+      throw OperationException.conflict(
+          "The plan only moves replicas between disks. Execute it in batches.");
     }
     if (throttle != null) {
       ReassignmentThrottle.apply(
@@ -104,7 +109,9 @@ final class ReassignmentAdminActions {
     check(ReassignmentCalls.start(kafka.cluster(), moves), moves.size());
     return "Started the reassignment of "
         + NumberAndTimeFormatter.count(moves.size(), "partition")
-        + ".";
+        + (moves.size() < steps.size()
+            ? ". The moves between disks were left out, because they run only in batches."
+            : ".");
   }
 
   static String cancel(UserSession session, NoParameters input) {

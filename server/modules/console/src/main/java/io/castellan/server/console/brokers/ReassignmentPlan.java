@@ -7,6 +7,8 @@ import io.castellan.server.balance.LoadSnapshot;
 import io.castellan.server.balance.ReassignmentCalls;
 import io.castellan.server.balance.TrafficProbe;
 import io.castellan.server.balance.core.ClusterLoad;
+import io.castellan.server.balance.core.Disk;
+import io.castellan.server.balance.core.DiskChange;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.PlanLimits;
 import io.castellan.server.console.web.ListPage;
@@ -35,6 +37,7 @@ public record ReassignmentPlan(
             "Partitions that the plan leaves out because they have no leader to copy from")
         int leaderlessPartitions,
     List<BrokerChange> brokers,
+    List<DiskLoad> disks,
     ListPage<PlannedMove> moves,
     List<String> warnings,
     @OpenApiDescription("Whether it can be executed with batched=true") boolean batchable,
@@ -95,7 +98,40 @@ public record ReassignmentPlan(
       List<Integer> from,
       List<Integer> to,
       @OpenApiDescription("Empty if replicas are only reordered or removed") List<Integer> adding,
-      long bytesToCopy) {}
+      long bytesToCopy,
+      @OpenApiDescription(
+              "Where brokers with several disks put a new replica, or move the one that they have")
+          List<TargetDirectory> directories) {}
+
+  /** The log directory that a broker's replica goes to. */
+  public record TargetDirectory(int broker, String path) {}
+
+  /**
+   * The logs on a disk before and after the reassignment, and how full it is with all its files.
+   */
+  public record DiskLoad(
+      int broker,
+      List<String> directories,
+      boolean cordoned,
+      @OpenApiDescription("Null if the broker does not report it; the percentages are then 0")
+          @Nullable Long totalBytes,
+      long bytesBefore,
+      long bytesAfter,
+      long percentBefore,
+      long percentAfter) {
+    static DiskLoad of(DiskChange change) {
+      Disk disk = change.disk();
+      return new DiskLoad(
+          change.broker(),
+          disk.paths(),
+          !disk.isOpen(),
+          disk.hasSize() ? disk.totalBytes() : null,
+          change.bytesBefore(),
+          change.bytesAfter(),
+          Math.round(100 * disk.use(change.bytesBefore())),
+          Math.round(100 * disk.use(change.bytesAfter())));
+    }
+  }
 
   /** Returns the end of a chart's scale. */
   public long max(ToLongFunction<BrokerChange> load) {
@@ -109,7 +145,7 @@ public record ReassignmentPlan(
     List<PlannedMove> planned = plan.moves().stream().map(move -> describe(move, cluster)).toList();
     return new ReassignmentPlan(
         shown.add(plan, input.purpose()),
-        planned.stream().mapToInt(move -> move.adding().size()).sum(),
+        plan.moves().stream().mapToInt(move -> move.copying().size()).sum(),
         cluster.bytesToCopy(plan.moves()),
         (int)
             cluster.partitions().entrySet().stream()
@@ -117,6 +153,7 @@ public record ReassignmentPlan(
                 .filter(p -> p.getValue().leader() < 0)
                 .count(),
         brokerChanges(cluster, plan.moves()),
+        DiskChange.of(cluster, plan.moves()).stream().map(DiskLoad::of).toList(),
         ListPage.of(planned, input.page(), input.pageSize()),
         Stream.concat(Stream.ofNullable(plan.obstacle()), plan.warnings().stream()).toList(),
         input.topic() == null && plan.obstacle() == null && state != BalanceState.UNKNOWN,
@@ -156,7 +193,10 @@ public record ReassignmentPlan(
         move.from(),
         move.to(),
         move.adding(),
-        cluster.bytesToCopy(List.of(move)));
+        cluster.bytesToCopy(List.of(move)),
+        move.directories().entrySet().stream()
+            .map(each -> new TargetDirectory(each.getKey(), each.getValue()))
+            .toList());
   }
 
   private static List<BrokerChange> brokerChanges(ClusterLoad cluster, List<Move> moves) {

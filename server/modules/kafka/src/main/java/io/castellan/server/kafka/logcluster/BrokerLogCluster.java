@@ -32,6 +32,9 @@ import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigEdit;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.logs.ElectableLog;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.RecordLog;
@@ -133,7 +136,24 @@ public final class BrokerLogCluster implements LogCluster {
   @Override
   public boolean isBalancing() {
     return metadata.image().config(ConfigEntity.ALL_BROKERS).keySet().stream()
-        .anyMatch(key -> key.startsWith(BalanceKeys.RUN));
+        .anyMatch(BalanceKeys::isRun);
+  }
+
+  @Override
+  public boolean isEmptied() {
+    return metadata
+        .image()
+        .config(ConfigEntity.broker(Integer.toString(brokerId())))
+        .containsKey(BalanceKeys.EMPTIED);
+  }
+
+  @Override
+  public CompletableFuture<Void> setEmptied(boolean emptied) {
+    var edit = new ConfigEdit(BalanceKeys.EMPTIED, emptied ? BalanceKeys.VALUE : null);
+    var self = client(brokerId(), "castellan-balance");
+    return self.send(ConfigCalls.alter(ConfigTarget.broker(brokerId()), List.of(edit)))
+        .whenComplete((error, failure) -> self.close())
+        .thenAccept(error -> error.check("change " + edit.key()));
   }
 
   @Override

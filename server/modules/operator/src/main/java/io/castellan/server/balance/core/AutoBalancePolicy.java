@@ -8,6 +8,7 @@ import io.castellan.server.kafkaclient.PartitionId;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -28,17 +29,27 @@ public final class AutoBalancePolicy {
   public SortedMap<Integer, String> check(
       ClusterLoad cluster, Set<Integer> drained, PlanLimits limits) {
     SortedMap<Integer, String> reasons = new TreeMap<>();
-    for (Host host : new ClusterModel(cluster, drained, limits.maxDiskUse()).open) {
-      if (host.roomBytes < 0) {
+    for (Host host :
+        new ClusterModel(cluster.sparingFailedDisks(drained), drained, limits.maxDiskUse()).open) {
+      Optional<PlannedDisk> full = host.disks.stream().filter(PlannedDisk::isOverfull).findFirst();
+      if (full.isPresent()) {
         reasons.put(
             host.id,
-            "broker %d is more than %d%% full"
-                .formatted(host.id, Math.round(100 * limits.maxDiskUse())));
+            "%s is more than %d%% full"
+                .formatted(name(host, full.get()), Math.round(100 * limits.maxDiskUse())));
       } else if (host.excess[DISK] < -host.share / 2) {
         reasons.put(host.id, "broker " + host.id + " has less than half of its share of the data");
       } else if (host.excess[REPLICAS] < -host.share / 2 && host.excess[DISK] <= 0) {
         reasons.put(
             host.id, "broker " + host.id + " has less than half of its share of the replicas");
+      } else {
+        new DiskBalancer(host)
+            .underused()
+            .ifPresent(
+                disk ->
+                    reasons.put(
+                        host.id,
+                        name(host, disk) + " has less than half of its share of the data"));
       }
     }
     // Brokers that are added together are filled together.
@@ -60,5 +71,9 @@ public final class AutoBalancePolicy {
 
   public void onMoved(Move move, long nowMs) {
     movedAtMs.put(move.partition(), nowMs);
+  }
+
+  private static String name(Host host, PlannedDisk disk) {
+    return (host.disks.size() > 1 ? disk.disk.name() + " of " : "") + "broker " + host.id;
   }
 }

@@ -1,20 +1,19 @@
 package io.castellan.server.balance.core;
 
+import io.castellan.server.balance.core.LeaderModel.Cell;
+import io.castellan.server.balance.core.LeaderModel.Leader;
+import io.castellan.server.balance.core.LeaderModel.Led;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Evens out the traffic that brokers lead, since a leader also sends it to the followers and the
  * consumers. Two brokers exchange the preferred leadership of two partitions, which keeps their
- * counts and copies no data.
+ * counts and each topic's spread, and copies no data.
  */
 final class LeaderTrafficBalancer {
   /** How far above the mean a broker may be. */
@@ -23,85 +22,79 @@ final class LeaderTrafficBalancer {
   /** The least relief, as a fraction of the mean, that is worth two leader changes. */
   private static final double MIN_RELIEF = 0.001;
 
-  private record Led(List<Integer> replicas, double traffic, boolean mayReorder) {}
+  /** A partition, and the follower that could lead it. */
+  private record Handover(Led led, Cell to) {
+    boolean keepsEven() {
+      return PreferredLeaderBalancer.keepsEven(led.leader, to);
+    }
 
-  private static final class Leader {
-    final int id;
-    final List<Led> reorderable = new ArrayList<>();
-    double traffic;
-
-    Leader(int id) {
-      this.id = id;
+    Handover quieter(@Nullable Handover other) {
+      return other != null && other.led.traffic() < led.traffic() ? other : this;
     }
   }
 
-  private final Map<Integer, Leader> leaders = new TreeMap<>();
-  private final List<Led> partitions = new ArrayList<>();
+  private final List<Leader> leaders;
 
-  LeaderTrafficBalancer(Collection<Integer> brokerIds) {
-    brokerIds.forEach(id -> leaders.put(id, new Leader(id)));
+  LeaderTrafficBalancer(LeaderModel model) {
+    leaders = model.leaders;
   }
 
-  /** Adds a replica list, which {@link #balance} reads and may reorder in place. */
-  void add(List<Integer> replicas, double traffic, boolean mayReorder) {
-    partitions.add(new Led(replicas, traffic, mayReorder));
+  /** Makes one pass, and returns whether a leader changed. */
+  boolean balance() {
+    double mean = leaders.stream().mapToDouble(leader -> leader.traffic).average().orElse(0);
+    boolean changed = false;
+    for (Leader leader : leaders) {
+      double limit = (1 + TOLERANCE) * mean;
+      while (leader.traffic > limit && relieve(leader, MIN_RELIEF * mean)) {
+        limit = (1 + TOLERANCE / 2) * mean;
+        changed = true;
+      }
+    }
+    return changed;
   }
 
-  void balance() {
-    partitions.forEach(this::register);
-    double mean = partitions.stream().mapToDouble(Led::traffic).sum() / leaders.size();
-    for (boolean changed = true; changed; ) {
-      changed = false;
-      for (Leader leader : leaders.values()) {
-        double limit = (1 + TOLERANCE) * mean;
-        while (leader.traffic > limit && relieve(leader, MIN_RELIEF * mean)) {
-          limit = (1 + TOLERANCE / 2) * mean;
-          changed = true;
+  /** Gives a partition to the least busy broker that can return a quieter one. */
+  private boolean relieve(Leader source, double minRelief) {
+    return leaders.stream()
+        .filter(target -> target.traffic < source.traffic)
+        .sorted(Comparator.comparingDouble(target -> target.traffic))
+        .anyMatch(target -> exchange(source, target, minRelief));
+  }
+
+  private static boolean exchange(Leader source, Leader target, double minRelief) {
+    Map<TopicSpread, Handover> quietestOfTopic = new HashMap<>();
+    Handover quietest = null;
+    for (Handover back : handovers(target, source)) {
+      quietestOfTopic.merge(back.to.topic, back, Handover::quieter);
+      quietest = back.keepsEven() ? back.quieter(quietest) : quietest;
+    }
+    List<Handover> best = List.of();
+    double most = minRelief;
+    for (Handover out : quietestOfTopic.isEmpty() ? best : handovers(source, target)) {
+      Handover sibling = quietestOfTopic.get(out.to.topic);
+      Handover back = quietest != null && out.keepsEven() ? quietest.quieter(sibling) : sibling;
+      if (back != null) {
+        double shift = out.led.traffic() - back.led.traffic();
+        double relief = Math.min(shift, source.traffic - target.traffic - shift);
+        if (relief > most) {
+          best = List.of(out, back);
+          most = relief;
         }
       }
     }
+    best.forEach(each -> each.led.transfer(each.to));
+    return !best.isEmpty();
   }
 
-  /** Gives a partition to the least busy broker that can return its quietest one. */
-  private boolean relieve(Leader source, double minRelief) {
-    List<Leader> targets = new ArrayList<>(leaders.values());
-    targets.sort(Comparator.comparingDouble(leader -> leader.traffic));
-    for (Leader target : targets.subList(0, targets.indexOf(source))) {
-      Led back = shared(target, source).min(Comparator.comparingDouble(Led::traffic)).orElse(null);
-      if (back == null) {
-        continue;
-      }
-      double gap = source.traffic - target.traffic;
-      ToDoubleFunction<Led> relief =
-          led -> Math.min(led.traffic - back.traffic, gap - led.traffic + back.traffic);
-      Led out = shared(source, target).max(Comparator.comparingDouble(relief)).orElse(null);
-      if (out != null && relief.applyAsDouble(out) > minRelief) {
-        transfer(out, source, target);
-        transfer(back, target, source);
-        return true;
+  private static List<Handover> handovers(Leader leader, Leader follower) {
+    List<Handover> handovers = new ArrayList<>();
+    for (Led led : leader.partitions) {
+      for (Cell replica : led.replicas) {
+        if (replica.broker == follower) {
+          handovers.add(new Handover(led, replica));
+        }
       }
     }
-    return false;
-  }
-
-  private static Stream<Led> shared(Leader leader, Leader follower) {
-    Integer id = follower.id;
-    return leader.reorderable.stream().filter(led -> led.replicas.contains(id));
-  }
-
-  @SuppressWarnings("ReferenceEquality") // Two partitions may have equal replicas and traffic.
-  private void transfer(Led led, Leader from, Leader to) {
-    from.traffic -= led.traffic;
-    from.reorderable.removeIf(other -> other == led);
-    Collections.swap(led.replicas, 0, led.replicas.indexOf(to.id));
-    register(led);
-  }
-
-  private void register(Led led) {
-    Leader leader = Objects.requireNonNull(leaders.get(led.replicas.get(0)));
-    leader.traffic += led.traffic;
-    if (led.mayReorder) {
-      leader.reorderable.add(led);
-    }
+    return handovers;
   }
 }

@@ -1,12 +1,15 @@
 package io.castellan.server.balance.core;
 
-import io.castellan.server.kafkaclient.PartitionId;
+import static java.util.Objects.requireNonNull;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.ToLongBiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +26,14 @@ public final class MoveScheduler {
   private static final int BATCH_SECONDS = 60;
 
   /** What one throttle limits. */
-  public record Flow(int broker, boolean sends) {}
+  public record Flow(int broker, Direction direction) {}
+
+  /** Where a broker's copies go. */
+  public enum Direction {
+    OUT,
+    IN,
+    BETWEEN_DISKS
+  }
 
   /** What a broker sends or receives for the moves in progress. */
   private static final class Work {
@@ -35,9 +45,17 @@ public final class MoveScheduler {
   private final ClusterLoad cluster;
   private final long throttle;
   private final double maxDiskUse;
-  private final Map<Integer, Work> sending = new HashMap<>();
-  private final Map<Integer, Work> receiving = new HashMap<>();
-  private final Map<Integer, Long> usedBytes = new HashMap<>();
+  private final Map<Flow, Work> flows = new HashMap<>();
+
+  /** The logs that exist, at their full size. A moving one counts at both ends. */
+  private final DiskUsage used;
+
+  /** The copies that have no log yet. */
+  private final DiskUsage reserved = new DiskUsage();
+
+  /** All copies, whether they have a log or not. */
+  private final DiskUsage incoming = new DiskUsage();
+
   private int moves;
 
   /**
@@ -50,8 +68,25 @@ public final class MoveScheduler {
     this.cluster = cluster;
     this.throttle = throttle;
     this.maxDiskUse = maxDiskUse;
-    cluster.shares().forEach((id, share) -> usedBytes.put(id, share.bytes()));
-    active.forEach(move -> add(move, move.removing()));
+    used = new DiskUsage(cluster);
+    for (ClusterLoad.Partition partition : cluster.partitions().values()) {
+      partition
+          .locations()
+          .forEach(
+              (id, location) -> {
+                if (location.isMoving()) {
+                  used.add(
+                      id,
+                      requireNonNull(cluster.brokers().get(id)).disk(location.current()),
+                      partition.bytes());
+                }
+              });
+    }
+    for (Move move : active) {
+      ClusterLoad.Partition partition = cluster.partition(move.partition());
+      move.removing().forEach(id -> used.add(id, cluster.diskOf(partition, id), partition.bytes()));
+      add(move);
+    }
   }
 
   /** Returns the pending moves that may start. */
@@ -59,7 +94,7 @@ public final class MoveScheduler {
     List<Move> batch = new ArrayList<>();
     for (Move move : pending) {
       if (moves < MAX_MOVES && hasBandwidth(move) && obstacle(move) == null) {
-        add(move, move.adding());
+        add(move);
         batch.add(move);
       }
     }
@@ -68,26 +103,75 @@ public final class MoveScheduler {
 
   /**
    * Returns why a move must not start, or null. The replicas that stay must be in sync, so that the
-   * partition ends with a full ISR, and so that the throttle does not slow their recovery.
+   * partition ends with a full ISR, and so that the throttle does not slow their recovery. A move
+   * between disks needs neither, so it can relieve a broker that has fallen behind.
    */
   public @Nullable String obstacle(Move move) {
     ClusterLoad.Partition partition = cluster.partition(move.partition());
-    for (int id : move.to()) {
+    List<Integer> copying = move.copying();
+    for (int id : move.reassigns() ? move.to() : copying) {
       ClusterLoad.Broker broker = cluster.brokers().get(id);
       if (broker == null) {
         return "broker " + id + " is down";
-      } else if (move.from().contains(id)) {
+      } else if (!copying.contains(id)) {
         if (!partition.isr().contains(id)) {
           return "the replica of " + move.partition() + " on broker " + id + " is not in sync";
         }
-      } else if (!broker.open()) {
-        return "the log directories of broker " + id + " are offline or cordoned";
-      } else if (usedBytes.getOrDefault(id, 0L) + partition.bytes()
-          > maxDiskUse * broker.capacityBytes()) {
+      } else if (!broker.open() || targets(move, id).isEmpty()) {
+        return "the log directory of broker "
+            + id
+            + " for "
+            + move.partition()
+            + " is offline or cordoned";
+      } else if (!targets(move, id).stream()
+          .allMatch(disk -> hasRoom(broker, disk, partition.bytes()))) {
         return "broker " + id + " has no room for " + move.partition();
       }
     }
-    return partition.leader() < 0 ? move.partition() + " has no leader" : null;
+    return move.reassigns() && partition.leader() < 0 ? move.partition() + " has no leader" : null;
+  }
+
+  /** Returns a broker on which a move in progress is going to fill a disk beyond a limit. */
+  public Optional<Integer> fullTarget(Move move, double limit) {
+    return move.copying().stream()
+        .filter(
+            id -> {
+              Disk disk = receiver(move, id);
+              return disk != null && used.bytes(id, disk) > disk.budgetBytes(limit);
+            })
+        .findFirst();
+  }
+
+  /** Returns the disk on which a copy has begun, or null. */
+  private @Nullable Disk receiver(Move move, int id) {
+    ClusterLoad.Partition partition = cluster.partition(move.partition());
+    ClusterLoad.Location location = partition.locations().get(id);
+    boolean begun =
+        move.from().contains(id)
+            ? location != null && location.isMoving()
+            : partition.replicas().contains(id);
+    return begun ? cluster.diskOf(partition, id) : null;
+  }
+
+  /** Returns the disks on which a copy may land: the planned one, or any if there is none. */
+  private List<Disk> targets(Move move, int id) {
+    ClusterLoad.Broker broker = cluster.brokers().get(id);
+    String path = move.directories().get(id);
+    return broker == null
+        ? List.of()
+        : broker.disks().stream()
+            .filter(disk -> path == null ? disk.isOpen() : disk.openPaths().contains(path))
+            .toList();
+  }
+
+  private boolean hasRoom(ClusterLoad.Broker broker, Disk disk, long bytes) {
+    long needed = used.bytes(broker.id(), disk) + reserved.bytes(broker.id(), disk) + bytes;
+    for (Disk other : broker.disks()) {
+      if (disk.mayBeShared() && other.mayBeShared() && !other.equals(disk)) {
+        needed += incoming.bytes(broker.id(), other);
+      }
+    }
+    return needed <= disk.budgetBytes(maxDiskUse);
   }
 
   /** New writes count against the throttle too, so they may take only half of it. */
@@ -102,10 +186,16 @@ public final class MoveScheduler {
                         && work.bytesPerSecond + partition.bytesPerSecond() <= throttle / 2));
   }
 
-  private void add(Move move, List<Integer> uncountedReplicas) {
+  private void add(Move move) {
     ClusterLoad.Partition partition = cluster.partition(move.partition());
     moves++;
-    uncountedReplicas.forEach(id -> usedBytes.merge(id, partition.bytes(), Long::sum));
+    for (int id : move.copying()) {
+      Disk receiver = receiver(move, id);
+      for (Disk disk : receiver == null ? targets(move, id) : List.of(receiver)) {
+        incoming.add(id, disk, partition.bytes());
+        reserved.add(id, disk, receiver == null ? partition.bytes() : 0);
+      }
+    }
     for (Work work : work(move)) {
       work.copies++;
       work.bytes += partition.bytes();
@@ -113,21 +203,26 @@ public final class MoveScheduler {
     }
   }
 
-  /** Returns both ends of each copy. */
   private List<Work> work(Move move) {
-    List<Work> ends = new ArrayList<>();
-    for (int id : move.adding()) {
-      ends.add(
-          sending.computeIfAbsent(cluster.partition(move.partition()).leader(), key -> new Work()));
-      ends.add(receiving.computeIfAbsent(id, key -> new Work()));
-    }
-    return ends;
+    return move.copying().stream()
+        .flatMap(id -> flows(cluster, move, id))
+        .map(flow -> flows.computeIfAbsent(flow, key -> new Work()))
+        .toList();
+  }
+
+  /** Returns the throttles that one broker's copy passes. */
+  private static Stream<Flow> flows(ClusterLoad cluster, Move move, int id) {
+    return move.from().contains(id)
+        ? Stream.of(new Flow(id, Direction.BETWEEN_DISKS))
+        : Stream.of(
+            new Flow(cluster.partition(move.partition()).leader(), Direction.OUT),
+            new Flow(id, Direction.IN));
   }
 
   /** Returns how long the busiest broker needs for these moves at a throttle. */
   public static long durationMs(ClusterLoad cluster, Collection<Move> moves, long throttle) {
     long bytes =
-        backlogs(cluster, moves, (broker, id) -> 0).values().stream().reduce(0L, Math::max);
+        backlogs(cluster, moves, (broker, move) -> 0).values().stream().reduce(0L, Math::max);
     return (long) (1000.0 * bytes / throttle);
   }
 
@@ -136,14 +231,13 @@ public final class MoveScheduler {
    * sizes.
    */
   public static Map<Flow, Long> backlogs(
-      ClusterLoad cluster, Collection<Move> moves, ToLongBiFunction<Integer, PartitionId> copied) {
+      ClusterLoad cluster, Collection<Move> moves, ToLongBiFunction<Integer, Move> copied) {
     Map<Flow, Long> backlogs = new HashMap<>();
     for (Move move : moves) {
       ClusterLoad.Partition partition = cluster.partition(move.partition());
-      for (int id : move.adding()) {
-        long bytes = partition.bytes() - copied.applyAsLong(id, move.partition());
-        backlogs.merge(new Flow(partition.leader(), true), bytes, Long::sum);
-        backlogs.merge(new Flow(id, false), bytes, Long::sum);
+      for (int id : move.copying()) {
+        long bytes = partition.bytes() - copied.applyAsLong(id, move);
+        flows(cluster, move, id).forEach(flow -> backlogs.merge(flow, bytes, Long::sum));
       }
     }
     return backlogs;

@@ -1,8 +1,10 @@
 package io.castellan.server.balance.core;
 
 import io.castellan.server.kafkaclient.PartitionId;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -10,23 +12,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Follows a plan's moves from one snapshot to the next. It goes by what the cluster shows, because
- * a request that has failed may still have started a move.
+ * a request that has failed may still have started a move. Each partition takes its {@link
+ * Move#steps} one at a time.
  */
 public final class MoveTracker {
   /** How long a broker's metadata may lag behind the controller's list of reassignments. */
   private static final long LAG_MS = 10_000;
 
   private final Map<PartitionId, Move> open = new LinkedHashMap<>();
+  private final Map<PartitionId, Deque<Move>> laterSteps = new HashMap<>();
   private final Set<PartitionId> started = new HashSet<>();
   private final Map<PartitionId, Long> missingSinceMs = new HashMap<>();
   private int done;
   private long doneBytes;
 
   public void add(List<Move> moves) {
-    moves.forEach(move -> open.put(move.partition(), move));
+    for (Move move : moves) {
+      for (Move step : move.steps()) {
+        if (open.putIfAbsent(step.partition(), step) != null) {
+          laterSteps.computeIfAbsent(step.partition(), id -> new ArrayDeque<>()).add(step);
+        }
+      }
+    }
   }
 
   public void onStarted(Move move) {
@@ -46,7 +57,15 @@ public final class MoveTracker {
       PartitionId id = move.partition();
       ClusterLoad.Partition partition = cluster.partitions().get(id);
       if (partition == null) {
+        laterSteps.remove(id);
         close(id); // Its topic was deleted.
+      } else if (!move.reassigns()) {
+        if (!partition.replicas().containsAll(move.relocating())) {
+          close(id); // Another tool has taken the replica off this broker.
+        } else if (hasRelocated(move, partition, nowMs)) {
+          completed.add(move);
+          close(id);
+        }
       } else if (partition.replicas().equals(move.to()) && ongoing.containsKey(id)) {
         started.add(id);
         missingSinceMs.remove(id);
@@ -69,13 +88,37 @@ public final class MoveTracker {
         close(id);
       }
     }
-    done += completed.size();
+    done += (int) completed.stream().filter(move -> !open.containsKey(move.partition())).count();
     doneBytes += cluster.bytesToCopy(completed);
     return completed;
   }
 
+  private boolean hasRelocated(Move move, ClusterLoad.Partition partition, long nowMs) {
+    PartitionId id = move.partition();
+    int broker = move.relocating().get(0);
+    ClusterLoad.Location location = partition.locations().get(broker);
+    if (location == null) {
+      missingSinceMs.remove(id); // The broker is down, and resumes the copy when it returns.
+    } else if (location.target().equals(move.directories().get(broker))) {
+      started.add(id);
+      missingSinceMs.remove(id);
+      return !location.isMoving();
+    } else if (started.contains(id)
+        && nowMs - missingSinceMs.computeIfAbsent(id, key -> nowMs) > LAG_MS) {
+      throw new PlanException(
+          "Broker %d has stopped moving %s to %s. The directory has failed, or another tool has cancelled the move."
+              .formatted(broker, id, move.directories().get(broker)));
+    }
+    return false;
+  }
+
   private void close(PartitionId id) {
-    open.remove(id);
+    Deque<Move> later = laterSteps.get(id);
+    if (later == null || later.isEmpty()) {
+      open.remove(id);
+    } else {
+      open.put(id, later.remove());
+    }
     started.remove(id);
     missingSinceMs.remove(id);
   }
@@ -86,7 +129,10 @@ public final class MoveTracker {
   }
 
   public boolean isActive(Move ongoing) {
-    return started.contains(ongoing.partition());
+    Move own = open.get(ongoing.partition());
+    return own != null
+        && started.contains(own.partition())
+        && own.reassigns() == ongoing.reassigns();
   }
 
   public List<Move> active() {
@@ -97,6 +143,14 @@ public final class MoveTracker {
     return open.values().stream().filter(move -> !isActive(move)).toList();
   }
 
+  /** Returns all steps that are not complete. */
+  public List<Move> remaining() {
+    return Stream.concat(
+            open.values().stream(), laterSteps.values().stream().flatMap(Deque::stream))
+        .toList();
+  }
+
+  /** Returns the current step of each partition. */
   public Collection<Move> open() {
     return open.values();
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.balance.core;
 
-import static io.castellan.server.balance.core.ClusterModel.TRAFFIC;
+import static io.castellan.server.balance.core.ClusterModel.DISK;
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
@@ -11,9 +11,11 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -21,6 +23,8 @@ import java.util.stream.Collectors;
  * beyond the {@link PlanLimits}. One that would have to throws a {@link PlanException}.
  */
 public final class ReassignmentPlanner {
+  private static final int MAX_ROUNDS = 20;
+
   private final ClusterLoad cluster;
   private final Set<Integer> drained;
   private final PlanLimits limits;
@@ -35,10 +39,11 @@ public final class ReassignmentPlanner {
 
   /** Evens out all brokers but the drained ones, and spreads partitions over the racks. */
   public static List<Move> balance(ClusterLoad cluster, Set<Integer> drained, PlanLimits limits) {
-    ReassignmentPlanner planner = new ReassignmentPlanner(cluster, drained, limits);
+    ReassignmentPlanner planner =
+        new ReassignmentPlanner(cluster.sparingFailedDisks(drained), drained, limits);
     planner.replaceDrained();
     planner.model.items.forEach(planner::spreadOverRacks);
-    new ReplicaBalancer(planner.model, false).balance(planner.model.open);
+    planner.balanceReplicas(planner.model.open, false);
     return planner.balanceLeaders(true);
   }
 
@@ -46,17 +51,18 @@ public final class ReassignmentPlanner {
   public static List<Move> drain(ClusterLoad cluster, Set<Integer> drained, PlanLimits limits) {
     ReassignmentPlanner planner = new ReassignmentPlanner(cluster, drained, limits);
     planner.replaceDrained();
-    new ReplicaBalancer(planner.model, true).balance(planner.model.open);
+    planner.balanceReplicas(planner.model.open, true);
     return planner.balanceLeaders(false);
   }
 
   /** Brings some brokers to their share, and leaves the differences among the others. */
   public static List<Move> level(
       ClusterLoad cluster, Set<Integer> brokers, Set<Integer> drained, PlanLimits limits) {
-    ReassignmentPlanner planner = new ReassignmentPlanner(cluster, drained, limits);
+    ReassignmentPlanner planner =
+        new ReassignmentPlanner(cluster.sparingFailedDisks(drained), drained, limits);
     planner.replaceDrained();
-    new ReplicaBalancer(planner.model, false)
-        .balance(planner.model.open.stream().filter(host -> brokers.contains(host.id)).toList());
+    planner.balanceReplicas(
+        planner.model.open.stream().filter(host -> brokers.contains(host.id)).toList(), false);
     return planner.balanceLeaders(false);
   }
 
@@ -78,7 +84,7 @@ public final class ReassignmentPlanner {
         while (to.size() > factor) {
           to.remove(Integer.valueOf(planner.removeReplica(item, to)));
         }
-        moves.add(new Move(item.id, from, List.copyOf(to)));
+        moves.add(new Move(item.id, from, List.copyOf(to), item.directories()));
       }
     }
     return moves;
@@ -91,7 +97,7 @@ public final class ReassignmentPlanner {
             .filter(item::fits)
             .min(
                 Comparator.comparingInt(item::replicasInRack)
-                    .thenComparingInt(host -> item.topicReplicas[host.index])
+                    .thenComparingInt(host -> item.topic.replicas[host.index])
                     .thenComparing(byLoad(item)))
             .orElseThrow(() -> noRoom(item, "broker"));
     item.add(target);
@@ -112,7 +118,7 @@ public final class ReassignmentPlanner {
                 Comparator.<Host, Boolean>comparing(host -> !item.original.isr().contains(host.id))
                     .thenComparingInt(item::replicasInRack)
                     .thenComparing(host -> host.id != item.original.replicas().get(0))
-                    .thenComparingInt(host -> item.topicReplicas[host.index])
+                    .thenComparingInt(host -> item.topic.replicas[host.index])
                     .thenComparing(byLoad(item)))
             .orElseThrow();
     item.remove(source);
@@ -143,7 +149,7 @@ public final class ReassignmentPlanner {
               .formatted(item.id.topic(), factor, count(model.hosts.size(), "broker")));
     }
     while (item.hosts.size() < factor) {
-      item.add(bestTarget(item).orElseThrow(() -> noRoom(item, "broker")));
+      item.add(bestTarget(item, item::fits).orElseThrow(() -> noRoom(item, "broker")));
     }
     if (limits.keepsRacks()
         && weakensRacks(cluster, new Move(item.id, item.original.replicas(), item.replicas()))) {
@@ -178,7 +184,7 @@ public final class ReassignmentPlanner {
 
   private PlanException noRoom(Item item, String candidate) {
     return new PlanException(
-        "No %s can take a replica of %s (%s): each has one, is cordoned, or would be more than %d%% full. Add a broker or free some space."
+        "No %s can take a replica of %s (%s): each has one, is cordoned, or its disk would be more than %d%% full. Add a broker, free some space, or raise --max-disk-use."
             .formatted(
                 candidate,
                 item.id,
@@ -188,20 +194,14 @@ public final class ReassignmentPlanner {
 
   /** Moves replicas that share a rack to racks that have none. */
   private void spreadOverRacks(Item item) {
-    while (!item.original.pinned()) {
+    while (!item.original.pinned() && item.sharesRack()) {
       Host source =
           item.hosts.stream()
               .filter(host -> item.replicasInRack(host) > 1)
               .max(byLoad(item))
-              .orElse(null);
-      if (source == null) {
-        return;
-      }
+              .orElseThrow();
       Host target =
-          model.open.stream()
-              .filter(host -> item.replicasInRack(host) == 0 && item.fits(host))
-              .min(byLoad(item))
-              .orElse(null);
+          bestTarget(item, host -> item.replicasInRack(host) == 0 && item.fits(host)).orElse(null);
       if (target == null) {
         return;
       }
@@ -209,39 +209,92 @@ public final class ReassignmentPlanner {
     }
   }
 
-  private Optional<Host> bestTarget(Item item) {
-    return model.open.stream()
-        .filter(item::fits)
-        .min(
-            Comparator.comparingInt(item::replicasInRack)
-                .thenComparing(byLoad(item))
-                .thenComparingInt(host -> item.topicReplicas[host.index]));
+  /** Goes by racks, then by whether a host still lacks its share of the topic, and then by load. */
+  private Optional<Host> bestTarget(Item item, Predicate<Host> allowed) {
+    Host best = null;
+    int bestRank = Integer.MAX_VALUE;
+    double bestLoad = 0;
+    for (int i = 0; i < model.open.size(); i++) {
+      Host host = model.open.get(i);
+      double load = load(item, host);
+      if (bestRank == 0 && load >= bestLoad) {
+        continue;
+      }
+      int rank = 2 * item.replicasInRack(host) + (item.topic.excess(host) < 0 ? 0 : 1);
+      if ((rank < bestRank || (rank == bestRank && load < bestLoad)) && allowed.test(host)) {
+        best = host;
+        bestRank = rank;
+        bestLoad = load;
+      }
+    }
+    return Optional.ofNullable(best);
   }
 
-  /** Orders hosts by their excess in the dimensions in which this partition is heavy. */
   private static Comparator<Host> byLoad(Item item) {
-    return Comparator.comparingDouble(host -> ReplicaBalancer.dot(host.excess, item.weight));
+    return Comparator.comparingDouble(host -> load(item, host));
+  }
+
+  /** Returns a host's overload in the dimensions in which a partition is heavy, with half of it. */
+  private static double load(Item item, Host host) {
+    return (ReplicaBalancer.dot(host.excess, item.weight)
+            + ReplicaBalancer.dot(item.weight, item.weight) / 2)
+        / host.share;
+  }
+
+  /** Repeats the goals until none finds a step, so that the next plan finds none either. */
+  private void balanceReplicas(List<Host> hosts, boolean keepsOrigins) {
+    ReplicaBalancer brokers = new ReplicaBalancer(model, keepsOrigins);
+    TopicBalancer topics = new TopicBalancer(model, keepsOrigins);
+    boolean moved = true;
+    for (int round = 0; moved && round < MAX_ROUNDS; round++) {
+      moved = brokers.balance(hosts);
+      moved |= topics.balance(hosts);
+      for (Host host : hosts) {
+        moved |= new DiskBalancer(host).balance(keepsOrigins);
+        for (PlannedDisk disk : host.disks) {
+          while (!keepsOrigins && disk.isOverfull() && evict(host, disk)) {
+            moved = true;
+          }
+        }
+      }
+    }
+  }
+
+  /** Gives another broker a replica from a full disk that its own broker cannot relieve. */
+  private boolean evict(Host host, PlannedDisk disk) {
+    long excess = disk.bytes - disk.budgetBytes;
+    List<Item> candidates =
+        host.items.stream()
+            .filter(item -> item.disk(host) == disk && item.weight[DISK] > 0)
+            .sorted(Comparator.comparingLong(item -> Math.abs(item.original.bytes() - excess)))
+            .toList();
+    for (Item item : candidates) {
+      Optional<Host> target = bestTarget(item, other -> item.canEvict(host, other));
+      if (target.isPresent()) {
+        item.move(host, target.get());
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Reorders the replicas of all partitions, or of those that move, and returns the plan. */
   private List<Move> balanceLeaders(boolean all) {
-    PreferredLeaderBalancer counts = new PreferredLeaderBalancer(model.hosts.keySet());
-    LeaderTrafficBalancer traffic = new LeaderTrafficBalancer(model.hosts.keySet());
+    LeaderModel leaders = new LeaderModel(model, item -> all || item.changesHosts());
+    PreferredLeaderBalancer counts = new PreferredLeaderBalancer(leaders);
+    do {
+      counts.balance();
+    } while (new LeaderTrafficBalancer(leaders).balance());
     List<Move> moves = new ArrayList<>();
-    for (Item item : model.items) {
-      Move move = new Move(item.id, item.original.replicas(), item.replicas());
-      if (model.hosts.containsKey(move.to().get(0))) {
-        boolean mayReorder = !item.original.pinned() && (all || !move.to().equals(move.from()));
-        counts.add(move.to(), mayReorder);
-        traffic.add(move.to(), item.weight[TRAFFIC], mayReorder);
-        moves.add(move);
+    for (LeaderModel.Led led : leaders.partitions) {
+      List<Integer> from = led.item.original.replicas();
+      List<Integer> to = led.item.replicas();
+      Collections.swap(to, 0, to.indexOf(led.leader.broker.id));
+      Map<Integer, String> directories = led.item.directories();
+      if (!to.equals(from) || !directories.isEmpty()) {
+        moves.add(new Move(led.item.id, from, List.copyOf(to), directories));
       }
     }
-    counts.balance();
-    traffic.balance();
-    return moves.stream()
-        .filter(move -> !move.adding().isEmpty() || !move.to().get(0).equals(move.from().get(0)))
-        .map(move -> new Move(move.partition(), move.from(), List.copyOf(move.to())))
-        .toList();
+    return moves;
   }
 }

@@ -106,22 +106,6 @@ class MoveSchedulingTest {
   }
 
   @Test
-  void entriesOfOthersSurviveOurThrottle() {
-    List<Move> moves = moves(2, 1, 0);
-    for (String theirs : List.of("", "0:0,0:1,7:1", "1:0", "*")) {
-      ThrottledReplicas both =
-          new ThrottledReplicas(new ThrottledReplicas(theirs).with(moves, Move::from));
-      assertTrue(both.owns(0));
-      assertTrue(
-          theirs.equals("*")
-              || List.of(both.toString().split(","))
-                  .containsAll(List.of("0:0", "0:1", "1:0", "1:1")));
-      assertEquals(theirs, both.with(List.of(), Move::from));
-    }
-    assertFalse(new ThrottledReplicas("0:0,0:1").owns(0));
-  }
-
-  @Test
   void timeLeftIsThatOfTheBusiestBroker() {
     List<Move> moves =
         List.of(

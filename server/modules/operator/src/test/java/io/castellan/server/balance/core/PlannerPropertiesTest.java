@@ -38,8 +38,12 @@ class PlannerPropertiesTest {
   private static final Map<ClusterLoad, List<Move>> PLANS = new HashMap<>();
 
   private static void forSeeds(Consumer<Random> property) {
+    forSeeds(100, property);
+  }
+
+  static void forSeeds(int seeds, Consumer<Random> property) {
     List<String> failures = new ArrayList<>();
-    for (int seed = 0; seed < Seeds.count(100); seed++) {
+    for (int seed = 0; seed < Seeds.count(seeds); seed++) {
       try {
         property.accept(new Random(new SplittableRandom(seed).nextLong()));
       } catch (AssertionError | PlanException e) {
@@ -70,7 +74,7 @@ class PlannerPropertiesTest {
         brokers(cluster.brokers().size() + 1, 0).brokers(), cluster.partitions());
   }
 
-  private static void assertAtMost(double limit, double value, String what) {
+  static void assertAtMost(double limit, double value, String what) {
     assertTrue(value <= limit, what + " is " + value);
   }
 
@@ -110,15 +114,17 @@ class PlannerPropertiesTest {
 
   @Test
   void newBrokerCostsLittleMoreThanItsShare() {
+    List<Double> costs = new ArrayList<>();
     forSeeds(
         random -> {
           ClusterLoad grown = grown(balancedCluster(random));
-          // The least cost ignores traffic, which may take a swap of two large partitions.
-          assertAtMost(
-              isCoarse(grown) ? 1.3 : 1.2,
-              grown.bytesToCopy(balance(grown)) / leastBytes(grown),
-              "the cost");
+          double cost = grown.bytesToCopy(balance(grown)) / leastBytes(grown);
+          costs.add(cost);
+          // The least cost ignores traffic and topics, which may take swaps of large partitions.
+          assertAtMost(isCoarse(grown) ? 1.75 : 1.5, cost, "the cost");
         });
+    assertAtMost(
+        1.15, costs.stream().mapToDouble(cost -> cost).average().orElseThrow(), "the mean cost");
   }
 
   @Test
@@ -167,7 +173,8 @@ class PlannerPropertiesTest {
                             .sum();
                     assertTrue(
                         incoming == 0
-                            || used(cluster, id) + incoming <= 0.85 * broker.capacityBytes());
+                            || used(cluster, id) + incoming
+                                <= 0.85 * broker.disks().get(0).totalBytes());
                   });
         });
   }
@@ -256,6 +263,85 @@ class PlannerPropertiesTest {
             assertEquals(Map.of(), policy.check(later, Set.of(), PlanLimits.DEFAULT));
           }
         });
+  }
+
+  /** Returns the largest distance of a broker from its equal share of a topic. */
+  private static double topicSkew(ClusterLoad cluster, int replicasCounted) {
+    Map<String, List<Integer>> byTopic = new HashMap<>();
+    cluster
+        .partitions()
+        .forEach(
+            (id, partition) ->
+                byTopic
+                    .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
+                    .addAll(partition.replicas().stream().limit(replicasCounted).toList()));
+    Set<Integer> brokers = cluster.brokers().keySet();
+    return byTopic.values().stream()
+        .flatMapToDouble(
+            ids ->
+                brokers.stream()
+                    .mapToDouble(
+                        id ->
+                            Math.abs(
+                                Collections.frequency(ids, id)
+                                    - (double) ids.size() / brokers.size())))
+        .max()
+        .orElseThrow();
+  }
+
+  @Test
+  void topicsThatShareNoBrokerAreSpreadAlthoughTheTotalsAreEven() {
+    forSeeds(
+        30,
+        random -> {
+          int count = random.nextInt(3, 8);
+          int factor = random.nextInt(1, 3);
+          int partitions = random.nextInt(12, 30);
+          ClusterLoad cluster = brokers(count, 0);
+          for (int topic = 0; topic < count; topic++) {
+            for (int i = 0; i < partitions; i++) {
+              put(
+                  cluster,
+                  "t" + topic,
+                  i,
+                  List.of(topic, (topic + 1) % count).subList(0, factor),
+                  (long) (GIB * random.nextDouble(0.8, 1.2)),
+                  0);
+            }
+          }
+          ClusterLoad after = balanced(cluster);
+          assertAtMost(2.5, topicSkew(after, factor), "a topic's skew");
+          assertAtMost(0.05, imbalance(after, Share::bytes), "disk");
+          assertEquals(List.of(), balance(after));
+        });
+  }
+
+  @Test
+  void replacingABrokerKeepsEachTopicSpread() {
+    forSeeds(
+        50,
+        random -> {
+          ClusterLoad cluster =
+              balanced(grown(fill(brokers(random.nextInt(3, 8), 0), random, 200, 3)));
+          assertAtMost(2.5, topicSkew(cluster, 3), "the replicas' skew");
+          assertAtMost(1, topicSkew(cluster, 1), "the leaders' skew");
+
+          List<Move> moves = ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT);
+
+          ClusterLoad rest =
+              new ClusterLoad(cluster.brokers().tailMap(1), cluster.after(moves).partitions());
+          assertAtMost(2.5, topicSkew(rest, 3), "the replicas' skew after the drain");
+          assertAtMost(1.9, topicSkew(rest, 1), "the leaders' skew after the drain");
+        });
+  }
+
+  @Test
+  void idleTopicsLeadersAreSpreadAlthoughTheTotalsAreEven() {
+    ClusterLoad cluster = brokers(3, 0);
+    for (int i = 0; i < 36; i++) {
+      put(cluster, "t" + i % 3, i / 3, List.of(i % 3, (i + 1) % 3, (i + 2) % 3), 0, 0);
+    }
+    assertEquals(0, topicSkew(balanced(cluster), 1));
   }
 
   @Test

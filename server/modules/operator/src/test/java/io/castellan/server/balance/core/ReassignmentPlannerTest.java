@@ -32,7 +32,10 @@ class ReassignmentPlannerTest {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
       List<Broker> brokers = brokers(3 + random.nextInt(8), 0);
-      Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 3);
+      Map<PartitionId, List<Integer>> before = new HashMap<>();
+      // Each partition is a topic, since spreading a topic takes further moves.
+      skewedAssignment(random, brokers, 1, 3)
+          .forEach((id, replicas) -> before.put(new PartitionId(id.toString(), 0), replicas));
 
       List<Move> moves = balance(brokers, before);
 
