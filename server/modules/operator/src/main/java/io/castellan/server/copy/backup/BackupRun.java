@@ -64,6 +64,20 @@ final class BackupRun {
       long bytesPerSecond,
       long patienceMs) {}
 
+  /**
+   * The order of the topics. What records an application's progress must end before its output
+   * does, or the restored application would skip the output in between.
+   */
+  private enum Stage {
+    /** Connect's source offsets, by their customary name. Its output may be compacted too. */
+    OFFSETS,
+    /** Compacted topics, whose ends move with each pass, and repartition topics. */
+    STATE,
+    RECORDS,
+    /** Last, so that every record has its schema. */
+    SCHEMAS
+  }
+
   private final BackupWriter writer;
   private final Request request;
   private final Clock clock;
@@ -121,13 +135,9 @@ final class BackupRun {
             new PassSink(),
             new Copier.Policy(false, true, request.bytesPerSecond, REMEDY),
             report);
-    // The schemas come last, so that every record has its own.
-    for (boolean schemas : List.of(false, true)) {
+    for (Stage stage : Stage.values()) {
       List<PartitionId> due =
-          partitions.keySet().stream()
-              .filter(id -> id.topic().equals(TopicChoice.SCHEMAS) == schemas)
-              .sorted()
-              .toList();
+          partitions.keySet().stream().filter(id -> stageOf(id.topic()) == stage).sorted().toList();
       while (!due.isEmpty()) {
         loadKeys(due);
         var waits =
@@ -136,6 +146,15 @@ final class BackupRun {
         due.addAll(requireNonNull(waits.get(true)));
       }
     }
+  }
+
+  private Stage stageOf(String topic) {
+    if (topic.equals(TopicChoice.SCHEMAS)) {
+      return Stage.SCHEMAS;
+    } else if (PartitionBackup.isCompacted(requireNonNull(copied.get(topic)))) {
+      return topic.contains("offset") ? Stage.OFFSETS : Stage.STATE;
+    }
+    return TopicChoice.isRepartition(topic) ? Stage.STATE : Stage.RECORDS;
   }
 
   private void plan() throws IOException {

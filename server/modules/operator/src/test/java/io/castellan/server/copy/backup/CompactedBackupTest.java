@@ -42,6 +42,21 @@ class CompactedBackupTest {
   }
 
   @Test
+  void progressIsNeverAheadOfTheOutput() throws Exception {
+    List<String> names = List.of("connect-offsets", "changelog", "output");
+    for (String name : names) {
+      rig.create(name, name.equals("output") ? "delete" : "compact").put(0, 20);
+      rig.topic(name).put(0, 20);
+    }
+    rig.topic("connect-offsets").clean();
+    rig.topic("changelog").clean();
+    rig.afterFetch = () -> names.forEach(name -> rig.topic(name).put(0, 1));
+    rig.backup();
+    List<Long> ends = names.stream().map(rig.restore()::range).map(range -> range.to()).toList();
+    assertEquals(ends.stream().sorted().toList(), ends);
+  }
+
+  @Test
   void cleanerDuringTheBackup() throws Exception {
     rig.duringBackup(this::rewrite);
     expectExactBackup(40);
