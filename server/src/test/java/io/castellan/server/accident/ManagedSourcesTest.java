@@ -176,7 +176,9 @@ class ManagedSourcesTest {
     mirror.expect(0);
 
     Path backups = Files.createDirectory(root.resolve(topic));
-    run("backup --topic " + topic + " --to " + backups + " --command-config " + file).expect(0);
+    service.missing.add(ApiKey.DESCRIBE_CLIENT_QUOTAS);
+    run("backup --topic " + topic + " --to " + backups + " --command-config " + file)
+        .expect(0, "cannot list their quotas");
     run("restore --as *-restored --from " + backups + " --bootstrap-server " + target.bootstrap())
         .expect(0);
     target.expectCommitted(topic, 1);

@@ -206,6 +206,8 @@ class RegistryCopyTest {
         .expect(1, "[schemas]", "needs a login");
     String backup = "backup --to " + backups + " --command-config " + profile();
     run(backup).expect(0, "Read 5 schema versions");
+    run("backup --topic t --to " + backups + " --bootstrap-server " + source.bootstrap())
+        .expect(0, "schemas stay");
     Instant before = Instant.now();
     register(source, "a-value", "Between");
     List<JsonNode> expected = dump(source);

@@ -127,10 +127,18 @@ public final class BackupTool implements CopyContext.Action {
         names -> describe(client, names));
     // After the records, so that each of them has its schema.
     RegistrySnapshot schemas = readsRegistry ? servers.registry().read(differences::add) : null;
+    BackupManifest.Blob earlierSchemas = writer.earlier().schemas();
     if (schemas != null) {
       extras = extras.withSchemas(writer.add(Unpooled.wrappedBuffer(schemas.toJson())));
       report.line(
           "Read " + count(schemas.versionCount(), "schema version") + " from the registry.");
+    } else if (earlierSchemas != null && !topics.isEverything()) {
+      try {
+        extras = extras.withSchemas(writer.add(backups.read(earlierSchemas)));
+        report.line("The registry's schemas stay in the backup as they were.");
+      } catch (DamageException e) {
+        differences.add(Kind.SCHEMAS.of(e.getMessage() + "."));
+      }
     }
     BackupManifest backup = run.finish(extras, differences);
     backup.accepted().forEach(each -> report.notice("Accepted: " + each));

@@ -113,6 +113,13 @@ final class ExtrasCollector {
     reader.findHidden(topics);
     List<EntityQuota> quotas = access.quotas();
     List<StoredLogin> users = access.usersWithCredentials();
+    for (String what : List.of("quotas", "users")) {
+      if (access.lacksApi(what)) {
+        context
+            .report()
+            .notice("These brokers cannot list their " + what + ", so the backup has none.");
+      }
+    }
     boolean takesOver = !optional.unread().isEmpty();
     return new Reading(
         new ClusterState(
@@ -156,7 +163,7 @@ final class ExtrasCollector {
       context
           .report()
           .line(
-              "The backup has only the names of the SCRAM users %s. Their credentials need a super user of Castellan's brokers, or --zookeeper."
+              "The backup has only the names of the SCRAM users %s. Their credentials need a super user's login at Castellan's brokers, or --zookeeper."
                   .formatted(String.join(", ", names)));
     }
   }

@@ -28,6 +28,7 @@ import io.castellan.server.kafkaclient.admin.ScramCalls;
 import io.castellan.server.kafkaclient.admin.ScramTransfer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,7 @@ public final class StateReader {
   private final ClusterClient client;
   private final String side;
   private final Set<Difference> unread = new LinkedHashSet<>();
+  private final Set<String> unsupported = new HashSet<>();
   private boolean mayPass;
   private @Nullable List<GroupListing> listing;
   private @Nullable AdminResult<List<AclCreation>> acls;
@@ -62,6 +64,11 @@ public final class StateReader {
 
   public List<Difference> unread() {
     return List.copyOf(unread);
+  }
+
+  /** Returns whether it found no API for the {@code quotas}, the {@code users} or the like. */
+  public boolean lacksApi(String what) {
+    return unsupported.contains(what);
   }
 
   /** Returns whether another attempt would read no more. */
@@ -308,7 +315,9 @@ public final class StateReader {
     try {
       return reader.get();
     } catch (ClusterException e) {
-      if (e.error() != ErrorCode.UNSUPPORTED_VERSION && e.error() != ErrorCode.SECURITY_DISABLED) {
+      if (e.error() == ErrorCode.UNSUPPORTED_VERSION) {
+        unsupported.add(what);
+      } else if (e.error() != ErrorCode.SECURITY_DISABLED) {
         mayPass |= e.error().isRetriable();
         unread.add(Kind.UNREAD.of(what, e.getMessage()));
       }
