@@ -6,11 +6,13 @@ import static io.castellan.server.amqp.StreamClients.consume;
 import static io.castellan.server.amqp.StreamClients.numbers;
 import static io.castellan.server.amqp.StreamClients.publish;
 import static io.castellan.server.amqp.StreamClients.take;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.testing.Await;
 import java.nio.file.Path;
@@ -72,8 +74,12 @@ class StreamFailoverTest {
         Channel channel = connection.createChannel();
         channel.confirmSelect();
         BlockingQueue<Delivery> stream = consume(connection.createChannel(), "events", FIRST);
+        publish(channel, "events", numbers(200, 210));
+        for (int node = 0; node < 3; node++) {
+          expectPosition(cluster.server(node).broker(), 210, 200);
+        }
         BlockingQueue<Delivery> work = consume(connection.createChannel(), "work", Map.of());
-        publish(channel, "events", numbers(200, 3000));
+        publish(channel, "events", numbers(210, 3000));
         cluster.crash(leader);
         publish(channel, "events", numbers(3000, 4000));
         channel.waitForConfirmsOrDie();
@@ -94,5 +100,19 @@ class StreamFailoverTest {
         assertEquals(List.of("new"), take(consume(channel, "events", FIRST), 1));
       }
     }
+  }
+
+  /** Waits until the feed has saved an offset, and checks the position that a backup would get. */
+  private static void expectPosition(AmqpBroker broker, long fed, long unfinished)
+      throws Exception {
+    var queue = requireNonNull(broker.definitions().queue("/", "work"));
+    Await.strictly(
+        "the feed's offsets",
+        () ->
+            requireNonNull(broker.definitions().topicLink(queue.id()))
+                .offsets()
+                .equals(List.of(fed)));
+    assertEquals(
+        List.of(unfinished), broker.call(worker -> broker.bridge().position(worker, queue)).get());
   }
 }
