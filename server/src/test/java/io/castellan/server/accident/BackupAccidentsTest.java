@@ -98,7 +98,7 @@ class BackupAccidentsTest {
     backup("--topic gone.*").expect(0, "gone-1 is gone");
 
     cluster.create("gone-1"); // As a consumer does by asking for it.
-    restore("--topic gone-1").expect(0, "Restored 1 topic");
+    restore("--topic gone-1").expect(0, "gone-1 was last backed up at", "Restored 1 topic");
     cluster.expectCommitted("gone-1", 1);
     Await.eventually(() -> cluster.write("gone-1", "c"));
     backup("--topic gone.*").expect(1, "was recreated", "--forget", "is incomplete");
@@ -127,10 +127,45 @@ class BackupAccidentsTest {
     cluster.commit("timed", 4);
     backup("--topic timed").expect(0);
     cluster.delete("timed");
-    restore("--until " + time).expect(0);
+    restore("--until " + time).expect(1, "Group timed would get later offsets", "Nothing was");
+    restore("--accept until:groups --until " + time).expect(0);
     assertEquals("0v 1v", cluster.read("timed"));
     cluster.expectCommitted("timed", 2);
     restore("--until 2026-01-01T00:00").expect(2, "with its zone");
+  }
+
+  @Test
+  void timeBeforeTheFirstBackupNamesWhatCouldLoseRecords() throws Exception {
+    for (String topic : List.of("early-plain", "early-purged", "early-compacted")) {
+      cluster.create(topic, "a", "b");
+    }
+    Instant time = Instant.now();
+    cluster.deleteRecords("early-purged", 2);
+    cluster.set("early-compacted", "cleanup.policy", "compact");
+    Await.strictly(() -> System.currentTimeMillis() > time.toEpochMilli());
+    backup("--topic early.*").expect(0);
+    String options = "--as was.* --until " + time;
+    restore(options)
+        .expect(
+            1,
+            "[until:configs] Topic was.early-compacted",
+            "[until:starts] Topic was.early-purged");
+    restore(options + " --exclude early-purged --topic-config cleanup.policy=delete")
+        .expect(0, "Restored 2 topics");
+  }
+
+  @Test
+  void earlierBackupReplacesALostManifestOnlyIfThatIsAccepted() throws Exception {
+    cluster.create("listed", "a");
+    backup("--topic listed").expect(0);
+    cluster.write("listed", "b");
+    backup("--topic listed").expect(0);
+    Files.delete(store.resolve(lastIn("manifests")));
+    Files.writeString(store.resolve(lastIn("manifests")), "damaged");
+    restore("--as relisted").expect(1, "[backup:2]", "Nothing was restored");
+    restore("--as relisted --backup 2").expect(1, "is damaged");
+    restore("--as relisted --accept backup:2").expect(0, "Backup 1 of");
+    assertEquals("0a", cluster.read("relisted"));
   }
 
   @Test

@@ -10,6 +10,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
@@ -25,10 +26,12 @@ import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -53,6 +56,7 @@ final class RestorePlan {
 
   private final Map<String, String> overrides;
   private final CopyReport report;
+  private GroupSnapshot groups;
 
   /** Takes {@code --as} and {@code --topic-config}. */
   RestorePlan(
@@ -74,6 +78,12 @@ final class RestorePlan {
     names.forEach((name, newName) -> addTopic(name, newName, named.contains(name)));
     names.values().retainAll(topics.keySet());
     doubts.addAll(point.lost());
+    groups = groupsOf(point.state(), name -> point.earlier(name) != null);
+    if (point.isBetweenBackups()) {
+      addLaterReaders();
+    } else if (point.state().timeMs() > point.untilMs()) {
+      doubtLaterState();
+    }
   }
 
   private static Map<String, String> names(BackupManifest backup, TopicChoice choice, String as)
@@ -96,7 +106,8 @@ final class RestorePlan {
 
   /** A record shows that its topic or partition existed at its time. */
   private void addTopic(String name, String newName, boolean isNamed) {
-    TopicSpec later = requireNonNull(point.records().topics().get(name)).spec();
+    StoredTopic stored = requireNonNull(point.records().topics().get(name));
+    TopicSpec later = stored.spec();
     TopicSpec earlier = point.earlier(name);
     boolean hadGrown =
         IntStream.range(earlier == null ? 0 : earlier.partitions(), later.partitions())
@@ -121,11 +132,14 @@ final class RestorePlan {
             then.replicas(),
             then.config()));
     if (earlier == null) {
-      report.line(
-          "Topic "
-              + name
-              + " is new, so it gets the later backup's config and ACLs, and no groups' offsets.");
+      report.line("Topic " + name + " is new, so it gets the later backup's config and ACLs.");
     }
+    if (stored.carried() && stored.timeMs() < point.untilMs()) {
+      report.line(
+          "Topic %s was last backed up at %s, and lacks what was written to it afterwards."
+              .formatted(name, time(stored.timeMs())));
+    }
+    warnOfExpiry(newName, requireNonNull(topics.get(newName)));
     for (String key : CopiedConfig.changed(configOf(later), configOf(then))) {
       String value = then.config().getOrDefault(key, "(default)");
       String text =
@@ -142,6 +156,22 @@ final class RestorePlan {
       } else {
         report.line(text);
       }
+    }
+  }
+
+  /** Warns if even a topic's newest record has less than half of its retention left. */
+  private void warnOfExpiry(String name, TopicSpec topic) {
+    long retentionMs = CopiedConfig.retentionMs(configOf(topic));
+    long newestMs =
+        TopicSpec.partitionsOf(Map.of(name, topic)).stream()
+            .mapToLong(id -> part(id).newestTimestamp())
+            .max()
+            .orElse(-1);
+    long leftMs = retentionMs - Math.max(0, Clock.SYSTEM.wallClockMs() - newestMs);
+    if (newestMs >= 0 && leftMs > 0 && leftMs < retentionMs / 2) {
+      report.line(
+          "All records of topic %s expire within %s. To keep them, set its retention.ms to -1."
+              .formatted(name, duration(leftMs)));
     }
   }
 
@@ -174,21 +204,98 @@ final class RestorePlan {
   }
 
   GroupSnapshot groups() {
-    GroupSnapshot groups =
-        point
-            .state()
-            .extras()
-            .state()
-            .groups()
-            .map(
-                (group, commit) -> {
-                  String name = names.get(commit.topic());
-                  return name == null || point.earlier(commit.topic()) == null
-                      ? null
-                      : new Commit(name, commit.partition(), commit.offset(), commit.metadata());
-                })
-            .within(ends(topics));
-    return isWhole ? groups : groups.withReadersConfigs();
+    GroupSnapshot chosen = groups.within(ends(topics));
+    return isWhole ? chosen : chosen.withReadersConfigs();
+  }
+
+  private GroupSnapshot groupsOf(BackupManifest backup, Predicate<String> inTopics) {
+    return backup
+        .extras()
+        .state()
+        .groups()
+        .inTopics(inTopics)
+        .map(
+            (group, commit) -> {
+              String name = names.get(commit.topic());
+              return name == null
+                  ? null
+                  : new Commit(name, commit.partition(), commit.offset(), commit.metadata());
+            })
+        .within(ends(topics));
+  }
+
+  /**
+   * Puts a group at the start of the partitions that it took up between the two backups. Without an
+   * offset, its consumers would by default skip all their records.
+   */
+  private void addLaterReaders() {
+    Set<String> old = point.state().extras().state().groups().offsets().keySet();
+    Map<String, Map<PartitionId, Long>> known = new HashMap<>();
+    groups.offsets().forEach((group, own) -> known.put(group, GroupSnapshot.byPartition(own)));
+    GroupSnapshot later = groupsOf(point.records(), name -> true);
+    groups =
+        groups.plusOffsets(
+            later.map(
+                (group, commit) ->
+                    old.contains(group)
+                            && !known.getOrDefault(group, Map.of()).containsKey(commit.id())
+                        ? new Commit(
+                            commit.topic(),
+                            commit.partition(),
+                            part(commit.id()).range().from(),
+                            "")
+                        : null));
+    later.offsets().keySet().stream()
+        .filter(group -> !old.contains(group))
+        .forEach(
+            group ->
+                report.line(
+                    "Group "
+                        + group
+                        + " is newer than the earlier backup, and gets no offsets. Its auto.offset.reset decides where it starts."));
+  }
+
+  /** Names what could lose records if it came about between that time and the first backup. */
+  private void doubtLaterState() {
+    groups
+        .offsets()
+        .forEach(
+            (group, commits) -> {
+              if (commits.stream()
+                  .anyMatch(commit -> commit.offset() > part(commit.id()).range().from())) {
+                doubts.add(
+                    Kind.UNTIL.of(
+                        "groups",
+                        "Group "
+                            + group
+                            + " would get later offsets, and skip what it had not read by that time."));
+              }
+            });
+    topics.forEach(
+        (name, topic) -> {
+          boolean isAlwaysCompacted =
+              name.equals(TopicChoice.SCHEMAS) || name.endsWith("-changelog");
+          if (PartitionBackup.isCompacted(topic)
+              && !isAlwaysCompacted
+              && !overrides.containsKey("cleanup.policy")) {
+            doubts.add(
+                Kind.UNTIL.of(
+                    "configs",
+                    "Topic "
+                        + name
+                        + " would be compacted, which it may not have been at that time. --topic-config replaces its cleanup.policy."));
+          }
+          if (!TopicChoice.isRepartition(name)
+              && ranges(Map.of(name, topic)).values().stream()
+                  .anyMatch(range -> range.from() > 0)) {
+            doubts.add(
+                Kind.UNTIL.of(
+                    "starts",
+                    "Topic "
+                        + name
+                        + " lacks its first records, which it may still have had at that time."));
+          }
+        });
   }
 
   List<EntityQuota> quotas() {
@@ -200,7 +307,7 @@ final class RestorePlan {
   }
 
   /**
-   * Returns those of some topics in which the next retention check may delete records.
+   * Returns those of some topics in which retention may soon delete records.
    *
    * @param segments the target's default limits of a segment
    */

@@ -3,14 +3,14 @@ package io.castellan.server.copy.core;
 import java.util.Map;
 
 /**
- * Says whether the next retention check may delete records of a new copy. Retention deletes whole
- * segments, so a log that is beyond its limits need not lose any.
+ * Says whether retention may soon delete records of a new copy. Retention deletes whole segments,
+ * so a log that is beyond its limits need not lose any.
  *
  * @param config the topic's, with {@code segment.ms} and {@code segment.bytes}
  */
 public record RetentionForecast(Map<String, String> config) {
-  /** Kafka's default interval between checks. */
-  private static final long CHECK_MS = 300_000;
+  /** The time that consumers should get to read them, unless the retention itself is short. */
+  private static final long GRACE_MS = 3_600_000;
 
   /** A partition's records. The timestamps are -1 if they have none. */
   public record LogContent(long oldestMs, long newestMs, long size) {}
@@ -18,7 +18,7 @@ public record RetentionForecast(Map<String, String> config) {
   public boolean deletesByAge(LogContent log, long nowMs) {
     long maxAgeMs = CopiedConfig.retentionMs(config);
     long decisiveMs = firstSegmentBytes(log) < log.size ? log.oldestMs : log.newestMs;
-    return decisiveMs >= 0 && nowMs - decisiveMs > maxAgeMs - Math.min(CHECK_MS, maxAgeMs / 10);
+    return decisiveMs >= 0 && nowMs - decisiveMs > maxAgeMs - Math.min(GRACE_MS, maxAgeMs / 10);
   }
 
   public boolean deletesBySize(LogContent log) {
