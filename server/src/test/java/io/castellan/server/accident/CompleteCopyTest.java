@@ -37,6 +37,7 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AccessControlEntry;
@@ -89,7 +90,11 @@ class CompleteCopyTest {
         .forEach(
             node ->
                 node.config.putAll(
-                    Map.of("authorizer.class.name", authorizer, "super.users", "User:ANONYMOUS")));
+                    Map.of(
+                        "authorizer.class.name",
+                        authorizer,
+                        "super.users",
+                        "User:ANONYMOUS;User:chief")));
     for (String key : List.of("listeners", "advertised.listeners")) {
       broker.config.computeIfPresent(
           key, (any, list) -> list + ",SASL_PLAINTEXT://" + Layouts.HOST + broker.port("sasl"));
@@ -147,15 +152,7 @@ class CompleteCopyTest {
     source.create("view-open", "a");
     source.create("view-secret", "a");
     source.commit("view-open", 1);
-    String options =
-        "--topic view.* --bootstrap-server "
-            + sasl(source)
-            + " --command-config "
-            + Files.write(
-                root.resolve("viewer.properties"),
-                createUser(source, "view er", "secret").entrySet().stream()
-                    .map(Object::toString)
-                    .toList());
+    String options = "--topic view.*" + asNewUser("view er", "secret");
     acl(source, "User:view er", ResourceType.TOPIC, "view-open", AclPermissionType.ALLOW);
     backup(options).expect(1, "--accept unread:topics,unread:groups,unread:acls\n");
     restore("--backup 1").expect(1, "--accept acls:unknown\n", "Nothing was restored");
@@ -178,7 +175,7 @@ class CompleteCopyTest {
     source.create("state", "a", "b");
     share("state", 1);
     createUser(source, "app", "secret");
-    createUser(source, "chief", "old");
+    String asChief = asNewUser("chief", "old");
     createUser(target, "chief", "new");
     Map<String, String> parts = new HashMap<>(Collections.singletonMap("client-id", null));
     parts.put("user", "app");
@@ -197,13 +194,14 @@ class CompleteCopyTest {
             assertEquals(
                 quotas,
                 source.admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get()));
-    backup("--topic state").expect(0);
+    backup("--topic state" + asChief).expect(0);
     restore("").expect(0);
     expectShare("state", 1);
     assertEquals(
         quotas, target.admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get());
     logIn(target, "app", "secret");
     logIn(target, "chief", "new");
+    backup("--topic state").expect(0, "only the names of the SCRAM users"); // As ANONYMOUS.
   }
 
   @Test
@@ -289,6 +287,13 @@ class CompleteCopyTest {
     source.set("then", "cleanup.policy", "compact");
     source.admin.createPartitions(Map.of("then", NewPartitions.increaseTo(2))).all().get();
     source.create("then-later", "a");
+    var young = new TopicPartition("then-young", 0);
+    source
+        .admin
+        .alterConsumerGroupOffsets("then", Map.of(young, new OffsetAndMetadata(1)))
+        .all()
+        .get();
+    source.commit("then-young", 1);
     acl(source, "User:*", ResourceType.TOPIC, "then", AclPermissionType.DENY);
     backup("--topic then.*").expect(0);
 
@@ -297,7 +302,8 @@ class CompleteCopyTest {
             1,
             "then-0: offsets 0 to 2",
             "cut before offset 3",
-            "then-0 at 1",
+            "then-0 at 1, then-young-0 at 0",
+            "Group then-young is newer",
             "--accept acls:uncertain\n");
     restore("--dry-run --accept acls:uncertain --until " + time)
         .expect(0, "Would restore 2 topics");
@@ -325,11 +331,13 @@ class CompleteCopyTest {
           .get();
     }
     backup("--topic aged").expect(0);
-    for (String limit : List.of("retention.ms=3600000", "retention.bytes=0")) {
+    for (String limit :
+        List.of("retention.ms=3600000", "retention.ms=7900000", "retention.bytes=0")) {
       restore("--topic-config " + limit).expect(1, "--accept retention:aged\n");
     }
     assertEquals(List.of(), topics("aged"));
-    restore("--topic-config min.cleanable.dirty.ratio=0.50").expect(0);
+    restore("--topic-config min.cleanable.dirty.ratio=0.50 --topic-config retention.ms=12000000")
+        .expect(0, "All records of topic aged expire within");
   }
 
   @Test
@@ -505,6 +513,16 @@ class CompleteCopyTest {
         .get();
     Await.eventually(() -> logIn(site, user, password));
     return login(site, user, password);
+  }
+
+  /** Creates a user in the source, and returns the options that log in as it. */
+  private String asNewUser(String user, String password) throws Exception {
+    var lines =
+        createUser(source, user, password).entrySet().stream().map(Object::toString).toList();
+    return " --bootstrap-server "
+        + sasl(source)
+        + " --command-config "
+        + Files.write(root.resolve("login.properties"), lines);
   }
 
   private static void logIn(CopySite site, String user, String password) throws Exception {

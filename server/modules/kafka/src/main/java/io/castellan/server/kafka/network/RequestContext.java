@@ -260,6 +260,11 @@ public final class RequestContext {
         && clientId().equals(LOG_CLUSTER_CLIENT_ID);
   }
 
+  /** Returns whether the client has authenticated, and not by a delegation token. */
+  public boolean hasOwnLogin() {
+    return !principal().equals(Principal.ANONYMOUS) && !authenticator().isTokenAuthenticated();
+  }
+
   public boolean isSuperUser() {
     return authorizer.isSuperUser(connection);
   }

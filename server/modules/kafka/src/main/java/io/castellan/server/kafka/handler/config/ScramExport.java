@@ -16,6 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives the stored SCRAM credentials to a backup; see {@link ScramTransfer}. They allow guessing
  * passwords offline, so no ACL grants this, and a broker without an authorizer refuses everyone.
+ * Many clusters make ANONYMOUS a super user for their nodes, and a token is lent for a limited
+ * time, so neither counts.
  */
 final class ScramExport {
   private static final Logger log = LoggerFactory.getLogger(ScramExport.class);
@@ -27,9 +29,10 @@ final class ScramExport {
 
   static List<ConfigDescription> describe(RequestContext context, ClusterImage image)
       throws InvalidAdminRequestException {
-    if (!context.isSuperUser()) {
+    if (!context.isSuperUser() || !context.hasOwnLogin()) {
       throw new InvalidAdminRequestException(
-          ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Only a super user may read SCRAM credentials.");
+          ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+          "Only a super user who has logged in without a delegation token may read SCRAM credentials.");
     }
     List<ConfigDescription> entries = new ArrayList<>();
     image

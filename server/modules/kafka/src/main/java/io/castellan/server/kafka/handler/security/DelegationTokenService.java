@@ -54,7 +54,7 @@ public final class DelegationTokenService {
    * @param requiresController whether the request modifies tokens, which only the controller may do
    */
   ErrorCode checkAccess(RequestContext context, boolean requiresController) {
-    if (!mayUseTokenApis(context)) {
+    if (!context.hasOwnLogin()) {
       return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
     }
     if (hmacs == null) {
@@ -63,12 +63,6 @@ public final class DelegationTokenService {
     return requiresController && !metadataCache.isController()
         ? ErrorCode.NOT_CONTROLLER
         : ErrorCode.NONE;
-  }
-
-  /** Returns whether the client has authenticated, and not by a token. */
-  public static boolean mayUseTokenApis(RequestContext context) {
-    return !context.principal().equals(Principal.ANONYMOUS)
-        && !context.authenticator().isTokenAuthenticated();
   }
 
   /**

@@ -10,7 +10,6 @@ import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.Envelope;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.handler.security.DelegationTokenService;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.network.ForwardedPrincipal;
@@ -72,7 +71,7 @@ final class EnvelopeForwarder {
     Consumer<ControllerChannel.Failure> fail =
         failure ->
             done.accept(failure(api, context, request, failure.error(), failure.getMessage()));
-    if (api.changesTokens() && !DelegationTokenService.mayUseTokenApis(context)) {
+    if (api.changesTokens() && !context.hasOwnLogin()) {
       // Apache Kafka's controllers leave this check to the broker.
       done.accept(
           failure(api, context, request, ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, null));
