@@ -269,6 +269,34 @@ class BackupAccidentsTest {
   }
 
   @Test
+  void overlappingBackupsOfOtherTopicsRestoreTogetherWithTheirGroups() throws Exception {
+    cluster.create("job-quick", "a");
+    cluster.create("job-slow", "x");
+    cluster.commit("job-quick", 1);
+    cluster.commit("job-slow", 1);
+    backup("--topic job-.*").expect(0);
+    cluster.write("job-quick", "b");
+    cluster.commit("job-quick", 2);
+    try (var producer = cluster.producer(Map.of("transactional.id", "job"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("job-slow", "y")).get();
+      Command slow = backup("--topic job-slow");
+      Await.strictly(() -> Files.exists(store.resolve("runs")));
+      backup("--topic job-quick").expect(0, "Backup 2 of");
+      producer.commitTransaction();
+      slow.expect(0, "Backup 3 of");
+    }
+    cluster.delete("job-quick");
+    cluster.delete("job-slow");
+    restore("").expect(0);
+    assertEquals(
+        List.of("0a 1b", "0x 1y"), List.of(cluster.read("job-quick"), cluster.read("job-slow")));
+    cluster.expectCommitted("job-quick", 2);
+    cluster.expectCommitted("job-slow", 1);
+  }
+
+  @Test
   void mistakenLocationsAreRefusedWithoutShowingSecrets() throws Exception {
     cluster.create("any");
     restore("").expect(1, "no finished backup");

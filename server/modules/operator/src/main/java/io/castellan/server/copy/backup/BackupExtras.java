@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.core.TopicAcls;
 import io.castellan.server.copy.state.ClusterState;
 import io.castellan.server.copy.state.ClusterState.StoredLogin;
 import io.castellan.server.copy.state.GroupSnapshot;
@@ -14,6 +15,7 @@ import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -92,12 +94,45 @@ record BackupExtras(
         blob);
   }
 
+  /**
+   * Takes the offsets and ACLs of some topics from another backup, and its schemas if it has none.
+   */
+  BackupExtras withTopicsOf(BackupExtras other, Set<String> topics) {
+    GroupSnapshot offsets =
+        state()
+            .groups()
+            .inTopics(name -> !topics.contains(name))
+            .plusOffsets(other.state().groups().inTopics(topics::contains));
+    var own = new TopicAcls(acls);
+    var others = new TopicAcls(other.acls);
+    return new BackupExtras(
+        offsets.commits(),
+        Stream.concat(
+                acls.stream(),
+                topics.stream()
+                    .flatMap(name -> others.of(name).stream())
+                    .filter(acl -> !own.covers(acl)))
+            .toList(),
+        amqp,
+        znodes,
+        offsets.shareStarts(),
+        groupConfigs,
+        quotas,
+        users,
+        Stream.concat(
+                deletedTopics.stream().filter(name -> !topics.contains(name)),
+                other.deletedTopics.stream().filter(topics::contains))
+            .toList(),
+        unread,
+        schemas == null ? other.schemas : schemas);
+  }
+
   ClusterState state() {
     return new ClusterState(
         new GroupSnapshot(groups, shareGroups, groupConfigs), acls, quotas, users);
   }
 
-  /** Returns the blobs that it refers to, all of which its own backup has written. */
+  /** Returns the blobs that it refers to. */
   Stream<Blob> blobs() {
     return Stream.concat(
         Stream.ofNullable(amqp).map(AmqpPart::definitions),

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -73,9 +74,15 @@ record BackupManifest(
    * @param timeMs that of the last backup that read it
    * @param carried whether this backup only took it over, because it was gone or not chosen
    * @param logs by partition, without those that have never been read
+   * @param lacks if it is carried, the records that the last backup to read it failed to store
    */
   record StoredTopic(
-      TopicSpec spec, int since, long timeMs, boolean carried, Map<Integer, StoredLog> logs) {
+      TopicSpec spec,
+      int since,
+      long timeMs,
+      boolean carried,
+      Map<Integer, StoredLog> logs,
+      List<Difference> lacks) {
     StoredLog log(int partition) {
       return logs.getOrDefault(partition, StoredLog.EMPTY);
     }
@@ -87,6 +94,25 @@ record BackupManifest(
         (name, topic) ->
             topic.logs.forEach((index, log) -> logs.put(new PartitionId(name, index), log)));
     return logs;
+  }
+
+  /** Returns its topics as a later backup takes them over, with logs that it may change. */
+  Map<String, StoredTopic> carriedTopics() {
+    Map<String, List<Difference>> lacking =
+        differences.stream()
+            .filter(each -> each.is(Kind.RECORDS) || each.is(Kind.GAP))
+            .collect(Collectors.groupingBy(Difference::subject));
+    Map<String, StoredTopic> carried = new HashMap<>(topics);
+    carried.replaceAll(
+        (name, topic) ->
+            new StoredTopic(
+                topic.spec,
+                topic.since,
+                topic.timeMs,
+                true,
+                new TreeMap<>(topic.logs),
+                topic.carried ? topic.lacks : lacking.getOrDefault(name, List.of())));
+    return carried;
   }
 
   List<String> problems() {

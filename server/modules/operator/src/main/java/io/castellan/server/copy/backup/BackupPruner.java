@@ -260,26 +260,26 @@ final class BackupPruner {
   private List<String> repack(
       LiveExtents live, BackupStore.OpenIndex index, BackupKeys.Version next) throws IOException {
     List<String> replaced = new ArrayList<>(List.of(index.key()));
-    var packer = new ExtentPacker(store, next, objectBytes);
-    for (List<Extent> object : live.objects(index)) {
-      String key = object.get(0).blob().key();
-      replaced.add(key);
-      for (BackupStore.Loaded each :
-          isDryRun ? List.<BackupStore.Loaded>of() : store.read(index, object)) {
-        if (each.damage() != null) {
-          packer.discard();
-          if (!store.isOutdated(index)) {
-            damage.add(each.damage());
-            store.noteDamage(key);
+    try (var packer = new ExtentPacker(store, next, objectBytes)) {
+      for (List<Extent> object : live.objects(index)) {
+        String key = object.get(0).blob().key();
+        replaced.add(key);
+        for (BackupStore.Loaded each :
+            isDryRun ? List.<BackupStore.Loaded>of() : store.read(index, object)) {
+          if (each.damage() != null) {
+            if (!store.isOutdated(index)) {
+              damage.add(each.damage());
+              store.noteDamage(key);
+            }
+            return new ArrayList<>();
           }
-          return new ArrayList<>();
+          move(each, live.startOf(each.extent()), packer);
         }
-        move(each, live.startOf(each.extent()), packer);
+        repackedBytes += live.sizeOf(object);
       }
-      repackedBytes += live.sizeOf(object);
-    }
-    if (!isDryRun) {
-      packer.finish(null);
+      if (!isDryRun) {
+        packer.finish(null);
+      }
     }
     return replaced;
   }

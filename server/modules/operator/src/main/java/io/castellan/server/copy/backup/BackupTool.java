@@ -112,8 +112,16 @@ public final class BackupTool implements CopyContext.Action {
     List<Difference> differences = missing(found, readsRegistry);
     differences.addAll(found.unknownConfigs());
     var writer =
-        new BackupWriter(
-            backups, found, chosen, Clock.SYSTEM.wallClockMs(), BackupWriter.Sizes.DEFAULT, report);
+        context
+            .resources()
+            .add(
+                new BackupWriter(
+                    backups,
+                    found,
+                    chosen,
+                    Clock.SYSTEM.wallClockMs(),
+                    BackupWriter.Sizes.DEFAULT,
+                    report));
     var run = new BackupRun(writer, found, request, Clock.SYSTEM, report);
 
     // Before the records, so that no group is ahead of them.

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -27,14 +28,15 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the objects of one backup, which continues the newest readable manifest of its store. */
-final class BackupWriter {
+final class BackupWriter implements AutoCloseable {
   private static final int CHECKPOINT_EXTENTS = 50_000;
 
-  /** After this time a run counts as killed. If it is not, a prune makes it fail. */
+  /** After this time a run counts as killed. If it is not, it fails. */
   private static final long ABANDONED_MS = TimeUnit.DAYS.toMillis(7);
 
   /** The size of a data object, and about the most that an interrupted backup copies again. */
@@ -46,6 +48,7 @@ final class BackupWriter {
 
   private final BackupStore store;
   private final String clusterId;
+  private final Predicate<String> chosen;
   private final long timeMs;
   private final Sizes sizes;
   private final CopyReport report;
@@ -55,6 +58,7 @@ final class BackupWriter {
   private final Set<String> retired = new TreeSet<>();
   private final Set<String> endedRuns = new TreeSet<>();
   private final Set<String> coveredRuns = new TreeSet<>();
+  private final List<String> inheritedIndexes = new ArrayList<>();
   private final List<String> ownIndexes = new ArrayList<>();
   private final Set<PartitionId> changed = new TreeSet<>();
   private final List<Difference> gaps = new ArrayList<>();
@@ -75,12 +79,13 @@ final class BackupWriter {
       throws IOException {
     this.store = store;
     this.clusterId = found.clusterId();
+    this.chosen = chosen;
     this.timeMs = timeMs;
     this.sizes = sizes;
     this.report = report;
     List<String> manifests = store.manifests();
     findParent(manifests);
-    findOtherRuns(chosen);
+    findOtherRuns();
     marker =
         store.putMetadata(
             BackupKeys.stem(BackupKeys.RUNS, parent == null ? 0 : parent.number()),
@@ -93,14 +98,8 @@ final class BackupWriter {
     number = current.isEmpty() ? 1 : BackupKeys.numberOf(current.get(0)) + 1;
     if (parent != null) {
       retired.addAll(parent.retired());
-      parent
-          .topics()
-          .forEach(
-              (name, topic) ->
-                  topics.put(
-                      name,
-                      new StoredTopic(
-                          topic.spec(), topic.since(), topic.timeMs(), true, topic.logs())));
+      topics.putAll(parent.carriedTopics());
+      inheritedIndexes.addAll(parent.indexes());
     }
   }
 
@@ -110,18 +109,22 @@ final class BackupWriter {
           store.manifest(
               key, damage -> report.notice(damage + ". This backup does not build on it."));
       if (parent != null) {
-        if (!parent.clusterId().equals(clusterId)) {
-          throw new IOException(
-              "%s has the backups of cluster %s, but this is %s. Use another directory or prefix"
-                  .formatted(store, parent.clusterId(), clusterId));
-        }
+        requireSameCluster(parent);
         parentKey = key;
         return;
       }
     }
   }
 
-  private void findOtherRuns(Predicate<String> chosen) throws IOException {
+  private void requireSameCluster(BackupManifest other) throws IOException {
+    if (!other.clusterId().equals(clusterId)) {
+      throw new IOException(
+          "%s has the backups of cluster %s, but this is %s. Use another directory or prefix"
+              .formatted(store, other.clusterId(), clusterId));
+    }
+  }
+
+  private void findOtherRuns() throws IOException {
     for (String key : store.list(BackupKeys.RUNS)) {
       try {
         Marker other =
@@ -167,11 +170,13 @@ final class BackupWriter {
   boolean define(String name, TopicSpec spec) {
     retired.remove(name);
     StoredTopic stored =
-        topics.getOrDefault(name, new StoredTopic(spec, number, timeMs, false, new TreeMap<>()));
+        topics.getOrDefault(
+            name, new StoredTopic(spec, number, timeMs, false, new TreeMap<>(), List.of()));
     boolean isSame =
         spec.hasOrigin(stored.spec().origin()) && spec.partitions() >= stored.spec().partitions();
     if (isSame) {
-      topics.put(name, new StoredTopic(spec, stored.since(), timeMs, false, stored.logs()));
+      topics.put(
+          name, new StoredTopic(spec, stored.since(), timeMs, false, stored.logs(), List.of()));
     }
     return isSame;
   }
@@ -307,32 +312,137 @@ final class BackupWriter {
   }
 
   private List<String> indexes() {
-    List<String> indexes = new ArrayList<>(parent == null ? List.of() : parent.indexes());
-    indexes.addAll(ownIndexes);
-    return indexes;
+    return Stream.concat(inheritedIndexes.stream(), ownIndexes.stream()).distinct().toList();
   }
 
+  /**
+   * Writes the manifest, with what backups of other topics have stored meanwhile. If two finish at
+   * once, at least one sees the other's manifest after its own, and writes a further one with both.
+   */
   BackupManifest finish(
       ExtentScan scan, BackupExtras extras, List<Difference> differences, List<Difference> accepted)
       throws IOException {
     if (differences.isEmpty()) {
       endedRuns.addAll(coveredRuns);
     }
-    var manifest =
-        new BackupManifest(
-            BackupManifest.FORMAT,
-            finalNumber(),
-            timeMs,
-            true,
-            clusterId,
-            topics,
-            scan.neededIndexes(),
-            extras,
-            differences,
-            Stream.concat(gaps.stream(), accepted.stream()).distinct().toList(),
-            retired,
-            endedRuns);
-    requireMarker();
+    Set<String> seen = new HashSet<>();
+    List<String> needed = scan.neededIndexes();
+    BackupExtras merged = extras;
+    BackupManifest manifest = null;
+    while (true) {
+      boolean isOutdated = false;
+      for (BackupManifest other : newestUnseen(seen)) {
+        if (other.endedRuns().contains(marker)) {
+          if (manifest == null) {
+            throw overtaken(); // A prune may be deleting its objects.
+          }
+          return manifest;
+        }
+        Set<String> updated = updatedBy(other);
+        Set<String> taken = takeOver(other, updated);
+        if (!taken.isEmpty()) {
+          merged = merged.withTopicsOf(other.extras(), taken);
+          needed = scan().neededIndexes();
+        }
+        isOutdated |=
+            !taken.isEmpty() || (manifest != null && !updated.containsAll(updatedBy(manifest)));
+      }
+      if (manifest != null && !isOutdated) {
+        return manifest;
+      }
+      manifest =
+          new BackupManifest(
+              BackupManifest.FORMAT,
+              seen.stream().mapToInt(key -> BackupKeys.numberOf(key) + 1).max().orElse(number),
+              timeMs,
+              true,
+              clusterId,
+              new TreeMap<>(topics),
+              needed,
+              merged,
+              differences,
+              Stream.concat(gaps.stream(), accepted.stream()).distinct().toList(),
+              new TreeSet<>(retired),
+              endedRuns);
+      seen.add(publish(manifest));
+    }
+  }
+
+  /** Returns those with the highest number among the manifests that are new since the last call. */
+  private List<BackupManifest> newestUnseen(Set<String> seen) throws IOException {
+    List<BackupManifest> newest = new ArrayList<>();
+    for (String key : store.manifests()) {
+      int own = BackupKeys.numberOf(key);
+      if (own >= number && seen.add(key) && (newest.isEmpty() || newest.get(0).number() == own)) {
+        BackupManifest other = store.manifest(key, report::notice);
+        if (other != null) {
+          requireSameCluster(other);
+          newest.add(other);
+        }
+      }
+    }
+    return newest;
+  }
+
+  /**
+   * Returns the topics that have been read, retired or forgotten between the parent and a backup.
+   */
+  private Set<String> updatedBy(BackupManifest later) {
+    Map<String, StoredTopic> before = parent == null ? Map.of() : parent.carriedTopics();
+    Set<String> retiredBefore = parent == null ? Set.of() : parent.retired();
+    Map<String, StoredTopic> after = later.carriedTopics();
+    return Stream.concat(before.keySet().stream(), after.keySet().stream())
+        .filter(
+            name ->
+                !Objects.equals(before.get(name), after.get(name))
+                    || retiredBefore.contains(name) != later.retired().contains(name))
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Carries the topics that another backup has updated and this one has not chosen, and returns
+   * them.
+   */
+  private Set<String> takeOver(BackupManifest other, Set<String> updated) throws IOException {
+    Map<String, StoredTopic> theirs = other.carriedTopics();
+    Set<String> taken = new TreeSet<>(updated);
+    taken.removeIf(
+        chosen.or(
+            name ->
+                Objects.equals(topics.get(name), theirs.get(name))
+                    && retired.contains(name) == other.retired().contains(name)));
+    if (taken.isEmpty()) {
+      return taken;
+    }
+    // A restore could mix two readings of one generation, which compaction may have made different.
+    for (String name : updated.stream().filter(chosen).toList()) {
+      Map<Integer, StoredLog> logs = logsOf(theirs, name);
+      if (!logs.equals(logsOf(topics, name))
+          && !logs.equals(logsOf(parent == null ? Map.of() : parent.topics(), name))) {
+        throw new IOException(
+            "Backup %d ran at the same time. Both read topic %s, so this one cannot take over its other topics. Repeat the command"
+                .formatted(other.number(), name));
+      }
+    }
+    theirs.keySet().retainAll(taken);
+    topics.keySet().removeAll(taken);
+    topics.putAll(theirs);
+    retired.removeAll(taken);
+    taken.stream().filter(other.retired()::contains).forEach(retired::add);
+    inheritedIndexes.addAll(0, other.indexes());
+    return taken;
+  }
+
+  private static Map<Integer, StoredLog> logsOf(Map<String, StoredTopic> topics, String name) {
+    StoredTopic topic = topics.get(name);
+    return topic == null ? Map.of() : topic.logs();
+  }
+
+  /** Returns the manifest's key. */
+  private String publish(BackupManifest manifest) throws IOException {
+    if (store.list(marker).isEmpty()) {
+      throw overtaken();
+    }
     String key =
         store.putMetadata(BackupKeys.stem(BackupKeys.MANIFESTS, manifest.number()), manifest);
     // A prune deletes a marker before it lists the manifests, so one of the two sees the other.
@@ -340,39 +450,26 @@ final class BackupWriter {
       store.delete(List.of(key));
       throw overtaken();
     }
-    try {
-      store.delete(List.of(marker));
-    } catch (IOException e) {
-      // A backup needs no permission to delete. The next one ends this run, like a killed one.
-    }
-    return manifest;
-  }
-
-  /** A run that a prune may end must not get ahead of the backup that allows this. */
-  private int finalNumber() throws IOException {
-    int next = number;
-    for (String key : store.manifests()) {
-      if (BackupKeys.numberOf(key) >= number) {
-        BackupManifest other = store.manifest(key, report::notice);
-        if (other != null && other.endedRuns().contains(marker)) {
-          return number;
-        }
-        next = Math.max(next, BackupKeys.numberOf(key) + 1);
-      }
-    }
-    return next;
-  }
-
-  private void requireMarker() throws IOException {
-    if (store.list(marker).isEmpty()) {
-      throw overtaken();
-    }
+    return key;
   }
 
   private IOException overtaken() {
     return new IOException(
         "A later backup to "
             + store
-            + " finished first, and a prune has discarded this one. The other backups are unharmed");
+            + " finished first, and has discarded this one. The other backups are unharmed");
+  }
+
+  /** Ends the run. If it has failed, this frees what the next one could not resume from. */
+  @Override
+  public void close() {
+    try {
+      if (packer != null) {
+        packer.close();
+      }
+      store.delete(List.of(marker));
+    } catch (IOException e) {
+      // A backup needs no permission to delete. The next one ends this run, like a killed one.
+    }
   }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one version of an index: first its data objects, and then the index. */
-final class ExtentPacker {
+final class ExtentPacker implements AutoCloseable {
   private final BackupStore store;
   private final BackupKeys.Version version;
   private final int objectBytes;
@@ -72,11 +72,16 @@ final class ExtentPacker {
   /** Returns the index's id. */
   String finish(BackupIndex.@Nullable Checkpoint checkpoint) throws IOException {
     flush();
+    written.clear(); // The index may come to exist even if its upload fails.
     store.putMetadata(version.indexStem(), new BackupIndex(extents, checkpoint));
     return version.id();
   }
 
-  void discard() throws IOException {
-    store.delete(written);
+  /** Deletes the objects that no index lists, which would keep a full disk full. */
+  @Override
+  public void close() throws IOException {
+    if (!written.isEmpty()) {
+      store.delete(written);
+    }
   }
 }

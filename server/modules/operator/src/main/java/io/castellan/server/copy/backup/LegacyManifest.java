@@ -43,7 +43,8 @@ record LegacyManifest(
           topic.logs.forEach(
               (index, log) ->
                   logs.put(index, new StoredLog(log.start, log.end, log.fingerprint, base)));
-          stored.put(name, new StoredTopic(topic.spec, topic.since, timeMs, false, logs));
+          stored.put(
+              name, new StoredTopic(topic.spec, topic.since, timeMs, false, logs, List.of()));
         });
     return new BackupManifest(
         FORMAT,

@@ -107,6 +107,9 @@ final class PartitionBackup {
     int passes;
     boolean passHasHole;
 
+    /** The leader may then have changed, and each replica has its own cleaner. */
+    boolean wasReopened;
+
     /** Where and when the last chunk with a hole was read, and the records before it. */
     long holeFrom;
 
@@ -240,7 +243,7 @@ final class PartitionBackup {
     }
     long stable = Math.max(source.start(), source.stable());
     if (phase == Phase.BASE && passEnd >= 0) {
-      tombstoneMs = 0; // The leader may have changed, and each replica has its own cleaner.
+      attempt.wasReopened = true;
     }
     sourceStart = source.start();
     passEnd = passEnd < 0 ? stable : passEnd;
@@ -379,7 +382,8 @@ final class PartitionBackup {
     }
     attempt.exactFrom = passEnd;
     attempt.isVerified =
-        attempt.recordsBeforeHole == 0 || attempt.holeAtMs - attempt.beganAtMs < tombstoneMs;
+        attempt.recordsBeforeHole == 0
+            || (!attempt.wasReopened && attempt.holeAtMs - attempt.beganAtMs < tombstoneMs);
     if (isCompacted && !attempt.isVerified) {
       phase = Phase.RECOUNT;
     }

@@ -130,6 +130,7 @@ final class RecordSelection {
   private final Map<PartitionId, Part> parts = new TreeMap<>();
   private final Set<String> indexes = new LinkedHashSet<>();
   private final Set<String> damagedObjects = new TreeSet<>();
+  private final List<Difference> inherited = new ArrayList<>();
   private final String advice;
 
   RecordSelection(BackupStore store, BackupManifest backup, Set<String> topics, long untilMs)
@@ -147,6 +148,7 @@ final class RecordSelection {
     Map<PartitionId, Part> alone = new HashMap<>();
     for (String name : topics) {
       StoredTopic topic = requireNonNull(backup.topics().get(name));
+      inherited.addAll(topic.lacks());
       StoredTopic old = before == null ? null : before.topics().get(name);
       for (int index = 0; index < topic.spec().partitions(); index++) {
         StoredLog earlier =
@@ -277,7 +279,7 @@ final class RecordSelection {
   }
 
   List<Difference> differences() {
-    List<Difference> found = new ArrayList<>();
+    List<Difference> found = new ArrayList<>(inherited);
     parts.forEach(
         (id, part) -> {
           part.losses.forEach(loss -> found.add(loss.difference()));

@@ -10,7 +10,7 @@
  *   <li>No object changes. It is written after all that it refers to. Data is deleted only after
  *       the last manifest that needs it. So any command can be killed at any step.
  *   <li>A backup needs no other manifest. Of older data it needs only what its parent needs, the
- *       newest readable manifest when it began.
+ *       newest readable manifest when it began, and what those need that were written while it ran.
  *   <li>A running backup has a marker with its parent's number, and gives its objects a higher one.
  *       The <i>horizon</i> is the lowest of the markers' numbers and the newest manifest's. A prune
  *       keeps the manifests from the horizon on, and the objects above it. A backup whose marker is

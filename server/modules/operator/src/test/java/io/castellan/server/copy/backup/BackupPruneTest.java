@@ -173,6 +173,83 @@ class BackupPruneTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  @Tag("slow")
+  void newestBackupHasAllThatOverlappingOnesOfOtherTopicsStored(int earlierNights)
+      throws Exception {
+    rig.sizes = new BackupWriter.Sizes(8_000, 7_000);
+    nights(earlierNights);
+    passDay();
+    rig.create("new", "compact").put(0, 16);
+    Map<String, byte[]> before = Map.copyOf(rig.memory.objects);
+    for (int seed = 0; seed < Seeds.count(40); seed++) {
+      reset(before);
+      interleave(
+          new Random(seed),
+          List.of(
+              () -> rig.backup("brief"),
+              () -> rig.backup("lasting").finished() && rig.prune(1, 0),
+              () -> rig.backup("new").finished() && rig.prune(1, 0)));
+      assertTrue(rig.verify(), "seed " + seed);
+      BackupRig.Restored restored = rig.restore();
+      for (String name : rig.topics.keySet()) {
+        assertEquals(
+            List.copyOf(rig.topic(name).present.values()), restored.of(name), "seed " + seed);
+      }
+    }
+  }
+
+  @Test
+  void backupThatSharesSomeTopicsWithAnOverlappingOneDoesNotHideIt() throws Exception {
+    rig.create("idle", "delete");
+    nights(1);
+    passDay();
+    rig.duringBackup(
+        () -> {
+          brief.put(0, 1);
+          assertDoesNotThrow(() -> rig.backup("brief", "lasting"));
+        });
+    assertTrue(
+        assertThrows(IOException.class, () -> rig.backup("brief", "idle"))
+            .toString()
+            .contains("Both read topic brief"));
+    assertEquals(lasting.history, rig.restore().of("lasting"));
+  }
+
+  @Test
+  void backupOfOtherTopicsDoesNotHideAnIncompleteOne() throws Exception {
+    nights(1);
+    passDay();
+    passDay();
+    rig.backup();
+    rig.backup("lasting");
+    assertEquals(List.of(), rig.backup("lasting").differences());
+    assertEquals(
+        List.of("brief"),
+        rig.restore().differences().stream().map(each -> each.subject()).toList());
+    rig.accepts = gap -> true;
+    rig.backup();
+    expectWhole(rig.restore());
+  }
+
+  @Test
+  void commandsThatFillTheDiskGiveItsSpaceBack() throws Exception {
+    rig.sizes = new BackupWriter.Sizes(12_000, 1 << 20);
+    brief.put(0, 40);
+    lasting.put(0, 40);
+    rig.backup();
+    nights(1);
+    lasting.put(0, 40);
+    long size = rig.memory.size("");
+    rig.memory.capacity = size + 25_000;
+    assertThrows(IOException.class, rig::backup);
+    assertEquals(List.of(), rig.store().list("runs/"));
+    assertThrows(IOException.class, () -> rig.prune(1, 0));
+    assertTrue(rig.memory.size("") < size);
+    expectAllWhole();
+  }
+
   /** Runs one command at a time, each for a random number of the store's steps. */
   private void interleave(Random random, List<Callable<?>> commands) throws Exception {
     Map<Thread, Semaphore> turns = new LinkedHashMap<>();
@@ -238,7 +315,7 @@ class BackupPruneTest {
   }
 
   @Test
-  void overtakenBackupFailsOnlyIfItWasPruned() throws Exception {
+  void backupFailsIfALaterOneOfItsTopicsFinishesFirst() throws Exception {
     nights(1);
     passDay();
     rig.duringBackup(
@@ -246,7 +323,8 @@ class BackupPruneTest {
     assertEquals(3, rig.backup().number());
     passDay();
     rig.duringBackup(() -> assertDoesNotThrow(() -> rig.backup()));
-    rig.backup();
+    assertThrows(IOException.class, rig::backup);
+    assertEquals(List.of(1, 2, 3, 4), rig.numbers());
     expectAllWhole();
     passDay();
     rig.duringBackup(() -> assertDoesNotThrow(() -> rig.backup().finished() && rig.prune(1, 0)));

@@ -64,6 +64,9 @@ final class BackupRig implements BatchSource {
   /** How far the commands' clock is ahead of the cluster's. */
   long skewMs;
 
+  /** Whether the next fetch fails. */
+  boolean disconnects;
+
   private int created;
 
   record Restored(
@@ -105,23 +108,24 @@ final class BackupRig implements BatchSource {
   BackupManifest backup(String... names) throws IOException, InterruptedException {
     Predicate<String> chosen = name -> names.length == 0 || List.of(names).contains(name);
     var found = new ClusterTopics("c", 1, describe(chosen), new TreeMap<>(), new TreeSet<>());
-    var writer =
-        new BackupWriter(store(), found, chosen, clock.wallClockMs() + skewMs, sizes, report());
-    var run =
-        new BackupRun(
-            writer,
-            found,
-            new BackupRun.Request(chosen, forgotten, accepts, false, Long.MAX_VALUE, 60_000),
-            clock,
-            report());
-    Blob znodes = writer.add(Unpooled.copiedBuffer("znodes", UTF_8));
-    run.copy(this, some -> describe(some::contains));
-    return run.finish(
-        BackupStore.parse(
-            JsonMappers.DEFAULT.writeValueAsBytes(
-                Map.of("groups", Map.of(), "acls", List.of(), "znodes", List.of(znodes))),
-            BackupExtras.class),
-        List.of());
+    try (var writer =
+        new BackupWriter(store(), found, chosen, clock.wallClockMs() + skewMs, sizes, report())) {
+      var run =
+          new BackupRun(
+              writer,
+              found,
+              new BackupRun.Request(chosen, forgotten, accepts, false, Long.MAX_VALUE, 60_000),
+              clock,
+              report());
+      Blob znodes = writer.add(Unpooled.copiedBuffer("znodes", UTF_8));
+      run.copy(this, some -> describe(some::contains));
+      return run.finish(
+          BackupStore.parse(
+              JsonMappers.DEFAULT.writeValueAsBytes(
+                  Map.of("groups", Map.of(), "acls", List.of(), "znodes", List.of(znodes))),
+              BackupExtras.class),
+          List.of());
+    }
   }
 
   private SortedMap<String, TopicSpec> describe(Predicate<String> chosen) {
@@ -242,12 +246,15 @@ final class BackupRig implements BatchSource {
     Map<PartitionId, Chunk> chunks = new HashMap<>();
     wanted.forEach(
         (id, range) -> {
-          if (range.from() < topic(id.topic()).start) {
+          if (disconnects) {
+            failures.onFailure(id, ClusterException.unavailable("The connection was closed."));
+          } else if (range.from() < topic(id.topic()).start) {
             failures.onFailure(id, ClusterException.unavailable("The offset is out of range."));
           } else {
             chunks.put(id, topic(id.topic()).fetch(range));
           }
         });
+    disconnects = false;
     clock.advanceMs(1_000);
     afterFetch.run();
     return chunks;

@@ -188,6 +188,8 @@ class BackupYearTest {
     }
     boolean isSound = Collections.disjoint(damaged, keys);
     assertTrue(prune.call() || !isSound);
+    assertTrue(
+        rig.store().manifests().containsAll(keys.stream().limit(day < 180 ? 5 : 2).toList()));
     if (day % 10 == 0) {
       checkAll();
     }

@@ -108,6 +108,24 @@ class CompactedBackupTest {
   }
 
   @Test
+  void lostConnectionCostsABusyTableOneAttempt() throws Exception {
+    table.put(38, 40);
+    rig.duringBackup(
+        () -> {
+          rig.disconnects = true;
+          rig.afterFetch =
+              () -> {
+                table.append(table.present.firstEntry().getValue().key(), 1);
+                table.append(100 + (int) table.end(), 1);
+                table.clean();
+              };
+        });
+    assertEquals(List.of(), rig.backup().differences());
+    BackupRig.Restored restored = rig.restore();
+    assertEquals(table.table(restored.range("t")), SimulatedTopic.table(restored.of("t")));
+  }
+
+  @Test
   void fewChangesAreStoredAloneAndManyGiveAFreshBase() throws Exception {
     rig.backup();
     long base = rig.memory.size("data/");

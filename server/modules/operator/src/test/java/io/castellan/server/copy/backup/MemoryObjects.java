@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A store in memory, in which a test can act before each request and each deletion. */
 final class MemoryObjects implements ObjectStore {
   final NavigableMap<String, byte[]> objects = new TreeMap<>();
+  long capacity = Long.MAX_VALUE;
   String unreadable = "";
   Runnable beforeStep = () -> {};
 
@@ -63,8 +64,11 @@ final class MemoryObjects implements ObjectStore {
   }
 
   @Override
-  public void put(String key, byte[] content, UploadThrottle throttle) {
+  public void put(String key, byte[] content, UploadThrottle throttle) throws IOException {
     beforeStep.run();
+    if (capacity < Long.MAX_VALUE && size("") + content.length > capacity) {
+      throw new IOException("No space left on device");
+    }
     assertArrayEquals(content, objects.computeIfAbsent(key, any -> content), key);
   }
 
