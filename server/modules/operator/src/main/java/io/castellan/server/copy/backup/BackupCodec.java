@@ -116,7 +116,7 @@ final class BackupCodec {
       byte[] body = envelope.body;
       if (body == null) {
         if (key != null || envelope.format != LegacyManifest.FORMAT) {
-          throw new DamageException(name + " is damaged: it has no body");
+          throw new BackupDamageException(name + " is damaged: it has no body");
         }
         return new Opened(envelope.format, new ByteArrayInputStream(stored), null);
       }
@@ -126,7 +126,7 @@ final class BackupCodec {
           new GZIPInputStream(new ByteArrayInputStream(body, 0, length)),
           key);
     } catch (GeneralSecurityException e) {
-      throw new DamageException(name + " is damaged: it was changed after it was encrypted");
+      throw new BackupDamageException(name + " is damaged: it was changed after it was encrypted");
     }
   }
 

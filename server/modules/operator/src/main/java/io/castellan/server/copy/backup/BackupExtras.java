@@ -94,9 +94,7 @@ record BackupExtras(
         blob);
   }
 
-  /**
-   * Takes the offsets and ACLs of some topics from another backup, and its schemas if it has none.
-   */
+  /** Takes the offsets and ACLs of some topics from another backup. */
   BackupExtras withTopicsOf(BackupExtras other, Set<String> topics) {
     GroupSnapshot offsets =
         state()
@@ -124,7 +122,7 @@ record BackupExtras(
                 other.deletedTopics.stream().filter(topics::contains))
             .toList(),
         unread,
-        schemas == null ? other.schemas : schemas);
+        schemas);
   }
 
   ClusterState state() {

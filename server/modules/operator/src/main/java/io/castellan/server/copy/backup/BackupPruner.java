@@ -71,7 +71,7 @@ final class BackupPruner {
                       bytes(neededBytes)));
           return damage.isEmpty();
         }
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         // It could be read a moment ago, so another prune has removed it.
       }
     }
@@ -245,7 +245,7 @@ final class BackupPruner {
       try {
         store.index(id);
         return false;
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         damage.add(String.valueOf(e.getMessage()));
       }
     }

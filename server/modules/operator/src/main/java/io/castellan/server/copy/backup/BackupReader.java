@@ -144,7 +144,7 @@ final class BackupReader implements BatchSource {
   private BackupStore.@Nullable OpenIndex tryIndex(String id) throws IOException {
     try {
       return store.index(id);
-    } catch (DamageException e) {
+    } catch (BackupDamageException e) {
       requireBackup();
       return null; // The selection has its offsets as losses.
     }

@@ -89,7 +89,7 @@ final class BackupStore {
     return BackupKeys.numberOf(manifestKey);
   }
 
-  /** Throws a {@link DamageException} if both its copies are lost. */
+  /** Throws a {@link BackupDamageException} if both its copies are lost. */
   BackupManifest manifest(String key) throws IOException {
     BackupCodec.Opened opened = open(key);
     if (opened.format() != LegacyManifest.FORMAT) {
@@ -105,7 +105,7 @@ final class BackupStore {
   @Nullable BackupManifest manifest(String key, Consumer<String> onDamage) throws IOException {
     try {
       return manifest(key);
-    } catch (DamageException e) {
+    } catch (BackupDamageException e) {
       onDamage.accept(String.valueOf(e.getMessage()));
       return null;
     }
@@ -130,7 +130,7 @@ final class BackupStore {
   OpenIndex index(String id) throws IOException {
     try {
       return index(id, indexKeys());
-    } catch (DamageException e) {
+    } catch (BackupDamageException e) {
       return index(id, listIndexes());
     }
   }
@@ -139,7 +139,7 @@ final class BackupStore {
   OpenIndex index(String id, Map<String, String> listing) throws IOException {
     String key = listing.get(id);
     if (key == null) {
-      throw new DamageException(missing(BackupKeys.INDEXES + id + ".*"));
+      throw new BackupDamageException(missing(BackupKeys.INDEXES + id + ".*"));
     }
     OpenIndex index = cache.get(key);
     if (index == null) {
@@ -174,7 +174,7 @@ final class BackupStore {
     } catch (IOException first) {
       try {
         stored = checked(key, BackupKeys.COPY);
-      } catch (DamageException second) {
+      } catch (BackupDamageException second) {
         throw first;
       }
     }
@@ -185,11 +185,11 @@ final class BackupStore {
     try {
       byte[] stored = store.get(prefix + key + copy, MAX_METADATA_BYTES);
       if (!key.endsWith(BackupKeys.suffix(crc(stored, 0, stored.length)))) {
-        throw new DamageException(damaged(key + copy));
+        throw new BackupDamageException(damaged(key + copy));
       }
       return stored;
     } catch (MissingObjectException e) {
-      throw new DamageException(missing(key + copy));
+      throw new BackupDamageException(missing(key + copy));
     }
   }
 
@@ -198,7 +198,7 @@ final class BackupStore {
     for (String copy : List.of("", BackupKeys.COPY)) {
       try {
         checked(key, copy);
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         if (copy.isEmpty() || !list(key + copy).isEmpty()) {
           onDamage.accept(
               e.getMessage()
@@ -269,7 +269,7 @@ final class BackupStore {
   ByteBuf read(Blob blob) throws IOException {
     byte[] stored = range(blob, blob);
     if (crc(stored, 0, stored.length) != blob.crc()) {
-      throw new DamageException(damaged(blob.key()));
+      throw new BackupDamageException(damaged(blob.key()));
     }
     return Unpooled.wrappedBuffer(
         BackupKeys.isAttachment(blob.key())
@@ -287,7 +287,7 @@ final class BackupStore {
         loaded.add(
             decode(extent, range, extent.blob().position() - first.position(), index.dataKey));
       }
-    } catch (DamageException e) {
+    } catch (BackupDamageException e) {
       for (Extent extent : extents) {
         boolean isLost =
             extents.size() == 1
@@ -308,15 +308,16 @@ final class BackupStore {
       store.read(prefix + first.key(), first.position(), ByteBuffer.wrap(range));
       return range;
     } catch (MissingObjectException e) {
-      throw new DamageException(missing(first.key()));
+      throw new BackupDamageException(missing(first.key()));
     } catch (EOFException e) {
-      throw new DamageException(name(first.key()) + " is damaged: it is too short");
+      throw new BackupDamageException(name(first.key()) + " is damaged: it is too short");
     } catch (IOException e) {
       // Such as a bad sector, if the store still responds.
       if (Thread.currentThread().isInterrupted() || list(first.key()).isEmpty()) {
         throw e;
       }
-      throw new DamageException(name(first.key()) + " is unreadable (" + e.getMessage() + ")");
+      throw new BackupDamageException(
+          name(first.key()) + " is unreadable (" + e.getMessage() + ")");
     }
   }
 

@@ -142,9 +142,10 @@ public final class BackupTool implements CopyContext.Action {
           "Read " + count(schemas.versionCount(), "schema version") + " from the registry.");
     } else if (earlierSchemas != null && !topics.isEverything()) {
       try {
-        extras = extras.withSchemas(writer.add(backups.read(earlierSchemas)));
+        backups.read(earlierSchemas); // It checks them.
+        extras = extras.withSchemas(earlierSchemas);
         report.line("The registry's schemas stay in the backup as they were.");
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         differences.add(Kind.SCHEMAS.of(e.getMessage() + "."));
       }
     }

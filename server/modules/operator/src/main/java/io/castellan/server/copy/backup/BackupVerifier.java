@@ -39,7 +39,7 @@ final class BackupVerifier {
     Set<String> unused = new TreeSet<>(trusted);
     try {
       readAll(manifests, unused);
-    } catch (DamageException e) {
+    } catch (BackupDamageException e) {
       damage.add(String.valueOf(e.getMessage()));
     }
     if (!damage.isEmpty()
@@ -91,7 +91,7 @@ final class BackupVerifier {
       try {
         store.read(blob);
         onRead(blob, null);
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         onRead(blob, e.getMessage());
       }
     }

@@ -136,7 +136,7 @@ final class BackupWriter implements AutoCloseable {
         } else if (other.topics.stream().allMatch(chosen)) {
           coveredRuns.add(key);
         }
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         endedRuns.add(key);
       }
     }
@@ -198,7 +198,7 @@ final class BackupWriter implements AutoCloseable {
       BackupIndex.Checkpoint checkpoint;
       try {
         checkpoint = store.index(id).content().checkpoint();
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         return false;
       }
       if (checkpoint == null || !Objects.equals(checkpoint.parent(), parentKey)) {
@@ -342,6 +342,10 @@ final class BackupWriter implements AutoCloseable {
         Set<String> taken = takeOver(other, updated);
         if (!taken.isEmpty()) {
           merged = merged.withTopicsOf(other.extras(), taken);
+          Blob schemas = other.extras().schemas();
+          if (schemas != null && Objects.equals(merged.schemas(), earlier().schemas())) {
+            merged = merged.withSchemas(schemas);
+          }
           needed = scan().neededIndexes();
         }
         isOutdated |=

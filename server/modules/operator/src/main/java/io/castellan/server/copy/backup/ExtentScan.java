@@ -94,7 +94,7 @@ final class ExtentScan {
     for (String id : wanted.isEmpty() ? List.<String>of() : indexes) {
       try {
         scan(id);
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         indexDamage = String.valueOf(e.getMessage());
         needed.add(id);
         unreadable.add(id);

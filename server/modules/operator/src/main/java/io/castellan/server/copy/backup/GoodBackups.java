@@ -59,7 +59,7 @@ final class GoodBackups {
         store.read(blob);
       }
       return true;
-    } catch (DamageException e) {
+    } catch (BackupDamageException e) {
       return false;
     }
   }

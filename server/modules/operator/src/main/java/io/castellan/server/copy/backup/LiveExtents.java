@@ -39,7 +39,7 @@ final class LiveExtents {
   private final Map<String, String> unreadable = new TreeMap<>();
   private final Set<Blob> attachments = new LinkedHashSet<>();
 
-  /** Throws a {@link DamageException} if one of the manifests cannot be read. */
+  /** Throws a {@link BackupDamageException} if one of the manifests cannot be read. */
   LiveExtents(BackupStore store, Collection<String> manifests) throws IOException {
     this.store = store;
     listing = store.listIndexes();
@@ -85,7 +85,7 @@ final class LiveExtents {
             }
           }
         }
-      } catch (DamageException e) {
+      } catch (BackupDamageException e) {
         unreadable.put(id, String.valueOf(e.getMessage()));
       }
     }

@@ -52,13 +52,18 @@ record RestorePoint(
       if (backup == null || !backup.finished()) {
         continue;
       }
-      if (backup.timeMs() <= untilMs) {
-        state = backup;
-      } else {
+      if (backup.timeMs() > untilMs) {
         lost.clear();
+      } else if (!hasLaterTopic(backup, untilMs, chosen)) {
+        state = backup;
+      } else if (records != null) {
+        continue;
       }
       if (records == null
-          || (number == null && state == null && replaces(backup, records, chosen))) {
+          || (number == null
+              && state == null
+              && records.timeMs() > untilMs
+              && replaces(backup, records, chosen))) {
         records = backup;
         recordsKey = key;
       }
@@ -75,6 +80,17 @@ record RestorePoint(
         untilMs == Long.MAX_VALUE && (number == null || recordsKey.equals(keys.get(0)));
     return new RestorePoint(
         recordsKey, records, requireNonNullElse(state, records), untilMs, isLatest, lost);
+  }
+
+  /** A backup takes over topics from those that began after it and finished before it. */
+  private static boolean hasLaterTopic(
+      BackupManifest backup, long untilMs, Predicate<String> chosen) {
+    return backup.topics().entrySet().stream()
+        .anyMatch(
+            each ->
+                each.getValue().timeMs() > untilMs
+                    && chosen.test(each.getKey())
+                    && !backup.retired().contains(each.getKey()));
   }
 
   /** A backup of other topics does not have the records up to its own time. */
@@ -134,8 +150,12 @@ record RestorePoint(
     } else if (state.timeMs() > untilMs) {
       report.line(
           "No backup is older than that time, so only the records are as they were then. Check the configs, ACLs and groups' offsets, which are later.");
-    } else if (untilMs < Long.MAX_VALUE) {
-      report.line("It was taken before that time, and lacks what was written in between.");
+    }
+    if (untilMs < Long.MAX_VALUE && records.timeMs() <= untilMs) {
+      report.line(
+          "Backup "
+              + records.number()
+              + " was taken before that time, and lacks what was written in between.");
     }
   }
 }

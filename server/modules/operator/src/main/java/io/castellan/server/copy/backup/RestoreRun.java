@@ -195,7 +195,7 @@ final class RestoreRun {
     DefinitionsApi api = options.servers.amqp();
     try {
       amqp = api == null ? null : new AmqpRestore(api, store, plan, report);
-    } catch (DamageException e) {
+    } catch (BackupDamageException e) {
       differences.add(Kind.AMQP.of(e.getMessage() + "."));
     }
     return amqp == null ? List.of() : amqp.check(due::containsKey);

@@ -201,6 +201,17 @@ class BackupPruneTest {
   }
 
   @Test
+  void topicTakenOverFromALaterBackupGivesNoStateForAnEarlierTime() throws Exception {
+    nights(1);
+    passDay();
+    long between = rig.clock.wallClockMs() + 1;
+    rig.duringBackup(() -> assertDoesNotThrow(() -> rig.backup("brief")));
+    rig.backup("lasting");
+    RestorePoint point = RestorePoint.choose(rig.store(), null, between, name -> true);
+    assertEquals(List.of(1, 3), List.of(point.state().number(), point.records().number()));
+  }
+
+  @Test
   void backupThatSharesSomeTopicsWithAnOverlappingOneDoesNotHideIt() throws Exception {
     rig.create("idle", "delete");
     nights(1);

@@ -218,7 +218,7 @@ class BackupStoreTest {
         BackupManifest.class,
         """
         {'format':2,'number':2,'timeMs':3,'finished':true,'clusterId':'c','topics':{'t':{
-        'spec':{'origin':'c/t','partitions':1,'replicas':3,'config':{'k':'v'}},'since':1,'timeMs':2,'carried':true,'logs':{'0':%s}}},
+        'spec':{'origin':'c/t','partitions':1,'replicas':3,'config':{'k':'v'}},'since':1,'timeMs':2,'carried':true,'logs':{'0':%s},'lacks':[]}},
         'indexes':['i'],'extras':null,'differences':[{'name':'n','text':'t'}],'accepted':[],'retired':['r'],'endedRuns':['e']}
         """
             .formatted(log));

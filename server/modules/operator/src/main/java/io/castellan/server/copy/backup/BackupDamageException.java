@@ -3,10 +3,10 @@ package io.castellan.server.copy.backup;
 import java.io.IOException;
 
 /** An object is missing or has other bytes than were written. The store itself works. */
-final class DamageException extends IOException {
+final class BackupDamageException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  DamageException(String message) {
+  BackupDamageException(String message) {
     super(message);
   }
 }
