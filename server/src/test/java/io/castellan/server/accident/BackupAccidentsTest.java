@@ -127,8 +127,7 @@ class BackupAccidentsTest {
     cluster.commit("timed", 4);
     backup("--topic timed").expect(0);
     cluster.delete("timed");
-    restore("--until " + time).expect(1, "Group timed would get later offsets", "Nothing was");
-    restore("--accept until:groups --until " + time).expect(0);
+    restore("--until " + time).expect(0, "Group timed gets later offsets");
     assertEquals("0v 1v", cluster.read("timed"));
     cluster.expectCommitted("timed", 2);
     restore("--until 2026-01-01T00:00").expect(2, "with its zone");
@@ -145,11 +144,8 @@ class BackupAccidentsTest {
     Await.strictly(() -> System.currentTimeMillis() > time.toEpochMilli());
     backup("--topic early.*").expect(0);
     String options = "--as was.* --until " + time;
-    restore(options)
-        .expect(
-            1,
-            "[until:configs] Topic was.early-compacted",
-            "[until:starts] Topic was.early-purged");
+    restore(options + " --dry-run")
+        .expect(0, "was.early-compacted is compacted", "was.early-purged lacks its first records");
     restore(options + " --exclude early-purged --topic-config cleanup.policy=delete")
         .expect(0, "Restored 2 topics");
   }

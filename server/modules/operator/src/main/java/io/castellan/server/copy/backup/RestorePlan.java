@@ -82,7 +82,7 @@ final class RestorePlan {
     if (point.isBetweenBackups()) {
       addLaterReaders();
     } else if (point.state().timeMs() > point.untilMs()) {
-      doubtLaterState();
+      warnOfLaterState();
     }
   }
 
@@ -255,20 +255,21 @@ final class RestorePlan {
                         + " is newer than the earlier backup, and gets no offsets. Its auto.offset.reset decides where it starts."));
   }
 
-  /** Names what could lose records if it came about between that time and the first backup. */
-  private void doubtLaterState() {
+  /**
+   * Names what could lose records if it came about between that time and the first backup. Nothing
+   * shows that it did, so it is no difference.
+   */
+  private void warnOfLaterState() {
     groups
         .offsets()
         .forEach(
             (group, commits) -> {
               if (commits.stream()
                   .anyMatch(commit -> commit.offset() > part(commit.id()).range().from())) {
-                doubts.add(
-                    Kind.UNTIL.of(
-                        "groups",
-                        "Group "
-                            + group
-                            + " would get later offsets, and skip what it had not read by that time."));
+                report.line(
+                    "Group "
+                        + group
+                        + " gets later offsets, and skips what it had not read by that time. Check them before you start its consumers.");
               }
             });
     topics.forEach(
@@ -278,22 +279,18 @@ final class RestorePlan {
           if (PartitionBackup.isCompacted(topic)
               && !isAlwaysCompacted
               && !overrides.containsKey("cleanup.policy")) {
-            doubts.add(
-                Kind.UNTIL.of(
-                    "configs",
-                    "Topic "
-                        + name
-                        + " would be compacted, which it may not have been at that time. --topic-config replaces its cleanup.policy."));
+            report.line(
+                "Topic "
+                    + name
+                    + " is compacted, which it may not have been at that time. --topic-config replaces its cleanup.policy.");
           }
           if (!TopicChoice.isRepartition(name)
               && ranges(Map.of(name, topic)).values().stream()
                   .anyMatch(range -> range.from() > 0)) {
-            doubts.add(
-                Kind.UNTIL.of(
-                    "starts",
-                    "Topic "
-                        + name
-                        + " lacks its first records, which it may still have had at that time."));
+            report.line(
+                "Topic "
+                    + name
+                    + " lacks its first records, which it may still have had at that time.");
           }
         });
   }

@@ -37,8 +37,6 @@ public record Difference(String name, String text) {
     UNREAD,
     /** The backup with this number is incomplete or damaged. */
     BACKUP,
-    /** No backup tells the {@code groups}, {@code configs} or {@code starts} of that time. */
-    UNTIL,
     SCHEMAS,
     ACLS,
     QUOTAS,
