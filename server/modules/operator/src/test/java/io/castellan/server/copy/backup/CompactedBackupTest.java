@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -109,14 +110,16 @@ class CompactedBackupTest {
 
   @Test
   void lostConnectionCostsABusyTableOneAttempt() throws Exception {
-    table.put(38, 40);
+    AtomicInteger fetches = new AtomicInteger();
+    table.put(38, 42);
     rig.duringBackup(
         () -> {
           rig.disconnects = true;
           rig.afterFetch =
               () -> {
-                table.append(table.present.firstEntry().getValue().key(), 1);
-                table.append(100 + (int) table.end(), 1);
+                if (fetches.incrementAndGet() % 4 == 0) {
+                  table.append(table.present.firstEntry().getValue().key(), 1);
+                }
                 table.clean();
               };
         });
