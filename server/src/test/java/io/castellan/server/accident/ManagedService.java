@@ -208,7 +208,8 @@ final class ManagedService implements AutoCloseable {
   }
 
   private ApiVersions.Response versions(ApiVersions.Response real) {
-    List<ApiVersion> apis = new ArrayList<>(brand.versions.isEmpty() ? real.apiKeys() : List.of());
+    List<ApiVersion> apis = new ArrayList<>(real.apiKeys());
+    apis.removeIf(api -> !brand.versions.isEmpty() && api.apiKey() != ApiKey.API_VERSIONS.id());
     brand.versions.forEach(
         (api, max) -> apis.add(new ApiVersion(api.id(), (short) 0, max.shortValue())));
     missing.forEach(api -> apis.removeIf(each -> each.apiKey() == api.id()));

@@ -48,7 +48,10 @@ final class BrokerReachabilityProbe {
           try {
             logDirs.put(brokerId, KafkaClusterClient.await(result));
           } catch (OperationException e) {
-            failures.put(brokerId, e.getMessage());
+            // A managed service has responded that it lacks the API.
+            if (e.status() != 501) {
+              failures.put(brokerId, e.getMessage());
+            }
           }
         });
     return BrokerHealth.of(metadata, logDirs, failures);

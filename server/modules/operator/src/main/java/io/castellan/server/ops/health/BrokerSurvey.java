@@ -51,12 +51,13 @@ record BrokerSurvey(
 
   /** Metadata omits AMQP's topics, but the log directories show them. */
   boolean holdsQueues() {
-    return askAll(PartitionCalls.logDirs(List.of(new PartitionId("__amqp_definitions", 0))))
-        .values()
-        .stream()
-        .flatMap(response -> response.results().stream())
-        .flatMap(directory -> directory.topics().stream())
-        .anyMatch(topic -> !topic.partitions().isEmpty());
+    return kafka.supports(ApiKey.DESCRIBE_LOG_DIRS)
+        && askAll(PartitionCalls.logDirs(List.of(new PartitionId("__amqp_definitions", 0))))
+            .values()
+            .stream()
+            .flatMap(response -> response.results().stream())
+            .flatMap(directory -> directory.topics().stream())
+            .anyMatch(topic -> !topic.partitions().isEmpty());
   }
 
   /** Throws if a broker has other metadata, as one does that is cut off from the controller. */

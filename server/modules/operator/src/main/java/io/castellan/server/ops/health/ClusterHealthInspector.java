@@ -103,7 +103,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
     try {
       Metadata.Response metadata = kafka.allMetadata();
       if (restrictsAccess) {
-        mayDescribeCluster = ClusterAuthorizedOperations.fetch(kafka).describe();
+        mayDescribeCluster = mayDescribe(kafka);
       }
       return withKafka(kafka, metadata, mayDescribeCluster);
     } catch (OperationException e) {
@@ -111,6 +111,18 @@ public final class ClusterHealthInspector implements AutoCloseable {
         throw e;
       }
       return withoutKafka(e.getMessage());
+    }
+  }
+
+  private boolean mayDescribe(KafkaClusterClient kafka) {
+    try {
+      return ClusterAuthorizedOperations.fetch(kafka).describe();
+    } catch (OperationException e) {
+      // Event Hubs does not tell, and has nothing that the permission would show.
+      if (e.status() == 501 && !requiresLogin && !kafka.supports(ApiKey.DESCRIBE_LOG_DIRS)) {
+        return true;
+      }
+      throw e;
     }
   }
 

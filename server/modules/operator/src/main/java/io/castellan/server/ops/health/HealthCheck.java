@@ -1,5 +1,6 @@
 package io.castellan.server.ops.health;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.ops.AmqpLoginException;
@@ -76,7 +77,11 @@ public final class HealthCheck {
     var brokers = new BrokerSurvey(kafka, state.metadata(), state.brokers());
     survey = brokers;
     try {
-      usesZooKeeper = brokers.usesZooKeeper();
+      boolean isManaged = !kafka.supports(ApiKey.DESCRIBE_LOG_DIRS);
+      if (isManaged) {
+        healthy.add("The service does not show its disks, so they were not checked.");
+      }
+      usesZooKeeper = !isManaged && brokers.usesZooKeeper();
       checkBrokerCount(brokers, expected);
       if (snapshot.mayDescribeCluster() && !Visibility.seesAllTopics(kafka)) {
         gaps.add(

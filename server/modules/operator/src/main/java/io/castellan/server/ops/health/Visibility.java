@@ -1,5 +1,6 @@
 package io.castellan.server.ops.health;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclCalls;
@@ -42,6 +43,9 @@ final class Visibility {
 
   private static boolean seesAll(
       KafkaClusterClient kafka, AclBinding.ResourceType type, Predicate<List<String>> mayDescribe) {
+    if (!kafka.supports(ApiKey.DESCRIBE_ACLS)) {
+      return mayDescribe.test(List.of(UUID.randomUUID().toString()));
+    }
     var acls = kafka.sendToAnyBroker(AclCalls.describe(type, null));
     if (acls.error().failed()) {
       return acls.error().is(ErrorCode.SECURITY_DISABLED);
