@@ -38,8 +38,12 @@ import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -50,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Copies from imitations of managed services. Each test has topics of its own. */
 @Tag("slow")
@@ -96,6 +101,7 @@ class ManagedSourcesTest {
             APACHE + "scram.ScramLoginModule required;",
             prefix + "oauthbearer.sasl.jaas.config",
             APACHE + "oauthbearer.OAuthBearerLoginModule required;"));
+    broker.config.put("log.cleaner.backoff.ms", "100");
     source.start();
     target = clusters.add(new CopySite(root.resolve("target"), true, 1)).start();
   }
@@ -166,6 +172,7 @@ class ManagedSourcesTest {
     source.commit(topic, 1);
     run("topic list --command-config " + file).expect(0, topic);
     run("topic describe " + topic + " --command-config " + file).expect(0, "86400000");
+    run("health --command-config " + file).expect(0);
     assertTrue(service.logins.get(0).contains(token), service.logins::toString);
 
     String both = " --topic " + topic + " --from-config " + file + " --to " + target.bootstrap();
@@ -312,6 +319,98 @@ class ManagedSourcesTest {
             .all()
             .get();
     groups.forEach(group -> assertEquals(offset, copied.get(group), group));
+  }
+
+  @Test
+  void missedTombstonePreventsAPromotionUntilTheTopicIsCopiedAgain() throws Exception {
+    source.create("table", "gone", "kept");
+    source.set("table", "cleanup.policy", "compact");
+    source.set("table", "delete.retention.ms", "0");
+    source.set("table", "min.cleanable.dirty.ratio", "0.0");
+    source.set("table", "segment.ms", "1");
+    String both = " --topic table --from " + source.bootstrap() + " --to " + target.bootstrap();
+    Command mirror = run("mirror" + both);
+    target.expect("table", "0gone 1kept");
+    mirror.close();
+    try (var producer = source.producer(Map.of())) {
+      producer.send(new ProducerRecord<>("table", "gone", null)).get();
+      Await.until(
+          "the tombstone's expiry",
+          () -> {
+            producer.send(new ProducerRecord<>("table", "kept", "kept")).get();
+            return !source.read("table").matches(".*(gone|null).*");
+          });
+    }
+    run("mirror --interval 0.2" + both);
+    run("mirror promote --wait 60" + both).expect(1, "[keys:table] table-0 keeps keys");
+    run("mirror status" + both).expect(1, "[keys:table] table-0 keeps keys");
+    run("mirror status --accept keys:*" + both).expect(0, "were not compared");
+
+    target.admin.deleteTopics(List.of("table")).all().get();
+    Await.eventually(() -> run("mirror promote --wait 60" + both).expect(0));
+    assertFalse(target.read("table").contains("gone"));
+  }
+
+  /** The round would undo a reset to offset 1, or the promotion's own commit of offset 3. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void mirrorsLateRoundLeavesAPromotedGroupAlone(int offset) throws Exception {
+    String moved = "late" + offset;
+    String witness = moved + "-witness";
+    for (String topic : List.of(moved, witness)) {
+      source.create(topic, "a", "b", "c");
+      source.commit(topic, 2);
+    }
+    target.create("own" + offset);
+    target.commit("own" + offset, 0);
+    var from = running.add(new ManagedService(Brand.UNCHANGED, source));
+    var to = running.add(new ManagedService(Brand.UNCHANGED, target));
+    from.held.add(ApiKey.OFFSET_FETCH);
+    to.held.add(ApiKey.FIND_COORDINATOR);
+    run(
+        "mirror --interval 0.1 --topic %s.* --from %s --to %s"
+            .formatted(moved, from.address(), to.address()));
+    target.expect(moved, "0a 1b 2c");
+    target.expect(witness, "0a 1b 2c");
+    // This keeps the copier from noticing the promotion, once it has seen its writes succeed.
+    int seen = from.requests(ApiKey.LIST_OFFSETS);
+    Await.strictly(() -> from.requests(ApiKey.LIST_OFFSETS) > seen + 1);
+    from.held.add(ApiKey.LIST_OFFSETS);
+    if (offset > 2) {
+      from.held.remove(ApiKey.OFFSET_FETCH);
+      Await.strictly(() -> to.requests(ApiKey.FIND_COORDINATOR) > 0);
+      source.commit(moved, offset);
+    }
+    run("mirror promote --topic %s --from %s --to %s"
+            .formatted(moved, source.bootstrap(), target.bootstrap()))
+        .expect(0);
+    if (offset < 2) {
+      target.commit(moved, offset);
+    }
+
+    from.held.remove(ApiKey.OFFSET_FETCH);
+    to.held.clear();
+    target.expectCommitted(witness, 2);
+    target.expectCommitted(moved, offset);
+  }
+
+  @Test
+  void promotionOfOneTopicAddsTheQuotasIfAsked() throws Exception {
+    source.create("limited", "a");
+    var entity = new ClientQuotaEntity(Map.of("client-id", "limited"));
+    var rate = new ClientQuotaAlteration.Op("producer_byte_rate", 1e7);
+    source
+        .admin
+        .alterClientQuotas(List.of(new ClientQuotaAlteration(entity, List.of(rate))))
+        .all()
+        .get();
+    String both = " --topic limited --from " + source.bootstrap() + " --to " + target.bootstrap();
+    run("mirror" + both);
+    target.expect("limited", "0a");
+    run("mirror promote --quotas" + both).expect(0, "Added 1 quota");
+    assertEquals(
+        Map.of(entity, Map.of(rate.key(), rate.value())),
+        target.admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get());
   }
 
   @Test

@@ -8,9 +8,11 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.ChunkBuilder;
 import io.castellan.server.copy.core.CopyTail;
 import io.castellan.server.copy.core.OffsetRange;
+import io.castellan.server.copy.core.StaleKeys.LogPage;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
@@ -29,6 +31,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +41,7 @@ public final class ClusterLogs {
   /** Long enough for a read from remote storage. */
   private static final int FETCH_WAIT_MS = 5_000;
 
+  private static final int PAGE_BYTES = 1 << 20;
   private static final int FETCHES_IN_FLIGHT = 64;
   private static final int THROTTLED_ATTEMPTS = 20;
 
@@ -175,7 +180,9 @@ public final class ClusterLogs {
         for (var each : pending.entrySet()) {
           try {
             PartitionId id = each.getKey();
-            fingerprints.put(id, unthrottled(each.getValue(), id, requireNonNull(ends.get(id))));
+            fingerprints.put(
+                id,
+                unthrottled(each.getValue(), () -> fingerprint(id, requireNonNull(ends.get(id)))));
           } catch (ClusterException e) {
             failures.onFailure(each.getKey(), e);
             unreachable = e.error() == ErrorCode.NETWORK_EXCEPTION ? e : unreachable;
@@ -187,10 +194,11 @@ public final class ClusterLogs {
   }
 
   /** Needs no pause, because a broker delays the request after a throttled one (KIP-219). */
-  private long unthrottled(CompletableFuture<Long> first, PartitionId id, long end) {
+  private static <T> T unthrottled(
+      CompletableFuture<T> first, Supplier<CompletableFuture<T>> again) {
     for (int attempts = 1; ; attempts++) {
       try {
-        return ClusterClient.await(attempts == 1 ? first : fingerprint(id, end));
+        return ClusterClient.await(attempts == 1 ? first : again.get());
       } catch (ClusterException e) {
         if (e.error() != ErrorCode.THROTTLING_QUOTA_EXCEEDED || attempts == THROTTLED_ATTEMPTS) {
           throw e;
@@ -200,40 +208,62 @@ public final class ClusterLogs {
   }
 
   private CompletableFuture<Long> fingerprint(PartitionId id, long end) {
-    var from = new TopicCalls.From(id.topic(), id.partition(), end - 1, 1, leader(id).epoch, -1);
+    BatchReader<Long> reader =
+        (batches, aborted) -> {
+          if (!batches.isReadable()) {
+            throw unreadable(end - 1);
+          }
+          Chunk last = ChunkBuilder.build(batches, aborted, new OffsetRange(end - 1, end));
+          return CopyTail.fingerprintOf(last.batches(), end - 1);
+        };
+    return fetch(
+        id,
+        end - 1,
+        1,
+        data ->
+            data.errorCode() == ErrorCode.OFFSET_OUT_OF_RANGE.code()
+                ? CopyTail.UNKNOWN
+                : read(data, reader));
+  }
+
+  /** Reads a located partition below its last stable offset. Several threads may do so at once. */
+  public LogPage page(PartitionId id, long from) {
+    BatchReader<Chunk> reader =
+        (batches, aborted) ->
+            ChunkBuilder.build(batches, aborted, new OffsetRange(from, Long.MAX_VALUE));
+    Supplier<CompletableFuture<LogPage>> attempt =
+        () ->
+            fetch(
+                id,
+                from,
+                PAGE_BYTES,
+                data -> new LogPage(read(data, reader), data.lastStableOffset()));
+    LogPage page = unthrottled(attempt.get(), attempt);
+    if (page.chunk().to() == from) {
+      throw unreadable(from);
+    }
+    return page;
+  }
+
+  private ClusterException unreadable(long offset) {
+    return failure(ErrorCode.OFFSET_NOT_AVAILABLE.code(), null, "read offset " + offset + " in");
+  }
+
+  private <T> CompletableFuture<T> fetch(
+      PartitionId id, long offset, int maxBytes, Function<Fetch.Response.PartitionData, T> reader) {
+    var from =
+        new TopicCalls.From(id.topic(), id.partition(), offset, maxBytes, leader(id).epoch, -1);
     return send(
         leader(id).brokerId,
-        TopicCalls.fetch(List.of(from), 1, FETCH_WAIT_MS, true)
-            .map(
-                response -> {
-                  var data =
-                      response.responses().stream()
-                          .flatMap(topic -> topic.partitions().stream())
-                          .findFirst()
-                          .orElseThrow(
-                              () ->
-                                  failure(
-                                      ErrorCode.THROTTLING_QUOTA_EXCEEDED.code(),
-                                      null,
-                                      "read it in"));
-                  if (data.errorCode() == ErrorCode.OFFSET_OUT_OF_RANGE.code()) {
-                    return CopyTail.UNKNOWN;
-                  }
-                  return read(
-                      data,
-                      (batches, aborted) -> {
-                        if (!batches.isReadable()) {
-                          throw failure(
-                              ErrorCode.OFFSET_NOT_AVAILABLE.code(),
-                              null,
-                              "read offset " + (end - 1) + " in");
-                        }
-                        return CopyTail.fingerprintOf(
-                            ChunkBuilder.build(batches, aborted, new OffsetRange(end - 1, end))
-                                .batches(),
-                            end - 1);
-                      });
-                }));
+        TopicCalls.fetch(List.of(from), maxBytes, FETCH_WAIT_MS, true)
+            .map(response -> reader.apply(onlyPartition(response))));
+  }
+
+  private Fetch.Response.PartitionData onlyPartition(Fetch.Response response) {
+    return response.responses().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .findFirst()
+        .orElseThrow(() -> failure(ErrorCode.THROTTLING_QUOTA_EXCEEDED.code(), null, "read it in"));
   }
 
   /** Thread-safe. Throws the partition's error. */

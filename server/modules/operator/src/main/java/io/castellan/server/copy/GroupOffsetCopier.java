@@ -20,13 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -188,28 +189,45 @@ public final class GroupOffsetCopier {
       return failures;
     }
     copied.keySet().retainAll(groups.keySet());
-    Map<String, Map<PartitionId, Commit>> changes = new TreeMap<>();
-    Stream.concat(groups.keySet().stream(), present.keySet().stream())
-        .distinct()
-        .forEach(
-            group ->
-                changes.put(
-                    group,
-                    changes(
-                        group,
-                        groups.getOrDefault(group, List.of()),
-                        present.getOrDefault(group, List.of()),
-                        ends,
-                        isFinal)));
-    changes.values().removeIf(Map::isEmpty);
-    Map<String, Integer> coordinators = coordinators(changes.keySet(), failures::add);
+    BiFunction<String, List<Commit>, Map<PartitionId, Commit>> changes =
+        (group, there) ->
+            changes(group, groups.getOrDefault(group, List.of()), there, ends, isFinal);
+    Set<String> changed = new TreeSet<>(groups.keySet());
+    changed.addAll(present.keySet());
+    changed.removeIf(
+        group -> changes.apply(group, present.getOrDefault(group, List.of())).isEmpty());
+    for (var coordinator : coordinators(changed, failures::add).entrySet()) {
+      for (List<String> some : RequestBatches.of(coordinator.getValue(), GROUPS_IN_FLIGHT)) {
+        // A commit cannot be conditional, and a promotion or a consumer may have committed since.
+        Map<String, Map<PartitionId, Commit>> fresh = new TreeMap<>();
+        for (var found : target.send(coordinator.getKey(), OffsetCalls.fetchAll(some))) {
+          String group = found.group();
+          List<String> errors = new ArrayList<>();
+          List<Commit> now =
+              commits(
+                  found,
+                  topics::contains,
+                  (id, error) ->
+                      errors.add(
+                          error.describe("fetch the offsets of group " + id + " in the target")));
+          failures.addAll(errors);
+          if (errors.isEmpty()) {
+            fresh.put(group, changes.apply(group, now));
+          }
+        }
+        fresh.values().removeIf(Map::isEmpty);
+        commitAll(coordinator.getKey(), fresh, failures);
+      }
+    }
+    return failures;
+  }
+
+  private void commitAll(
+      int coordinator, Map<String, Map<PartitionId, Commit>> changes, List<String> failures) {
     forEach(
-        coordinators.keySet(),
+        changes.keySet(),
         group ->
-            target.sendAsync(
-                requireNonNull(coordinators.get(group)),
-                commit(group, requireNonNull(changes.get(group))),
-                false),
+            target.sendAsync(coordinator, commit(group, requireNonNull(changes.get(group))), false),
         (group, error) -> {
           if (error == ErrorCode.NONE) {
             requireNonNull(changes.get(group))
@@ -226,7 +244,6 @@ public final class GroupOffsetCopier {
           }
         },
         failures::add);
-    return failures;
   }
 
   private Map<PartitionId, Long> copiedOf(String group) {
@@ -279,8 +296,8 @@ public final class GroupOffsetCopier {
     return changes;
   }
 
-  private Map<String, Integer> coordinators(Set<String> groups, Consumer<String> onFailure) {
-    Map<String, Integer> coordinators = new TreeMap<>();
+  private Map<Integer, List<String>> coordinators(Set<String> groups, Consumer<String> onFailure) {
+    Map<Integer, List<String>> coordinators = new TreeMap<>();
     for (List<String> some : RequestBatches.of(groups, GROUPS_PER_REQUEST)) {
       target
           .sendToAnyBroker(GroupCalls.coordinators(some))
@@ -292,7 +309,7 @@ public final class GroupOffsetCopier {
                           .error()
                           .describe("find the coordinator of group " + group + " in the target"));
                 } else {
-                  coordinators.put(group, found.value());
+                  coordinators.computeIfAbsent(found.value(), id -> new ArrayList<>()).add(group);
                 }
               });
     }

@@ -9,8 +9,10 @@ import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -24,6 +26,19 @@ public final class TopicMarks {
   private static final long PROPAGATION_MS = 10_000;
 
   private TopicMarks() {}
+
+  /** Returns those of the topics that have a mark. */
+  public static Set<String> marked(ClusterClient client, Collection<String> topics) {
+    Set<String> marked = new HashSet<>();
+    for (List<String> some : RequestBatches.of(topics, ClusterTopics.TOPICS_PER_REQUEST)) {
+      client
+          .sendToAnyBroker(ConfigCalls.describeTopics(some, List.of(TopicConfig.COPY_KEY)))
+          .stream()
+          .filter(config -> config.value(TopicConfig.COPY_KEY).isPresent())
+          .forEach(config -> marked.add(config.target().name()));
+    }
+    return marked;
+  }
 
   /** Makes the topics ordinary ones. */
   public static void release(ClusterClient client, Collection<String> topics)

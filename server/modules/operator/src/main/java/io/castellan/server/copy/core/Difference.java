@@ -23,6 +23,8 @@ public record Difference(String name, String text) {
     RECORDS,
     /** The source deleted records of a topic before they were copied. */
     GAP,
+    /** A compacted topic keeps keys that its source has deleted. */
+    KEYS,
     /** A topic's config differs. */
     CONFIG,
     /** A topic's retention would delete restored records at once. */

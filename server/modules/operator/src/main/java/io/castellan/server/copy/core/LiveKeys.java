@@ -19,6 +19,8 @@ public final class LiveKeys {
   /** Takes the most records that will be added. */
   public LiveKeys(int records) {
     hashes = new long[records + records / 2 + 1];
+    live.set(
+        hashes.length); // Otherwise a BitSet searches for its last word whenever that is cleared.
   }
 
   /** Applies the records of a copy from an offset on. */
@@ -40,8 +42,31 @@ public final class LiveKeys {
     forEachKeyed(batches, record -> live.clear(slotOf(hashOf(record))));
   }
 
+  /** A record that has a key. */
+  record KeyAt(long offset, long hash, boolean isLive) {}
+
+  static void forEachKey(ByteBuf batches, Consumer<KeyAt> action) throws InvalidRecordException {
+    forEachKeyed(
+        batches,
+        record ->
+            action.accept(new KeyAt(record.offset(), hashOf(record), record.nioValue() != null)));
+  }
+
+  /** Makes a key live, and returns whether it has taken a further slot. */
+  boolean put(KeyAt key) {
+    int slot = slotOf(key.hash);
+    boolean isNew = hashes[slot] == 0;
+    hashes[slot] = key.hash;
+    live.set(slot);
+    return isNew;
+  }
+
+  void remove(KeyAt key) {
+    live.clear(slotOf(key.hash));
+  }
+
   public boolean isEmpty() {
-    return live.isEmpty();
+    return live.nextSetBit(0) == hashes.length;
   }
 
   private int slotOf(long hash) {

@@ -8,6 +8,7 @@ import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.GroupOffsetCopier;
 import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.TopicMarks;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.copy.state.GroupSnapshot;
@@ -49,7 +50,10 @@ final class GroupFollower {
     Map<PartitionId, Long> starts = repartitionStarts(topics);
     StateReader reader = new StateReader(source, "source");
     GroupSnapshot groups = reader.groups(topics::containsKey);
-    Map<PartitionId, Long> ends = copier.ends();
+    Map<PartitionId, Long> ends = new HashMap<>(copier.ends());
+    // The copier may not have noticed a promotion yet.
+    Set<String> marked = TopicMarks.marked(target, topics.keySet());
+    ends.keySet().removeIf(id -> !marked.contains(id.topic()));
     List<String> failures = new ArrayList<>();
     reader.unread().forEach(each -> failures.add(each.text()));
     failures.addAll(offsets.write(groups.commits(), ends, false));

@@ -41,6 +41,9 @@ final class MirrorSurvey {
   /** The target's topics that have a mark. */
   final Map<String, TopicSpec> copies;
 
+  /** Their sources. */
+  final Map<String, TopicSpec> sources = new TreeMap<>();
+
   /** The ends of their partitions. */
   final Map<PartitionId, Long> ends = new TreeMap<>();
 
@@ -105,6 +108,13 @@ final class MirrorSurvey {
     return this;
   }
 
+  /** Reads the quotas, which {@link #run} does only for a whole cluster. */
+  void readQuotas() {
+    StateReader reader = new StateReader(source, "source");
+    quotas = reader.quotas();
+    differences.addAll(reader.unread());
+  }
+
   /** Reads the target again, and returns what it lacks of the groups and quotas. */
   List<Difference> compareCopiedState() {
     StateReader reader = new StateReader(target, "target");
@@ -143,7 +153,7 @@ final class MirrorSurvey {
     differences.addAll(GroupCheck.run(staying, GroupSide.read(to, copies.keySet()), ends));
     List<AclCreation> acls = TopicAcls.withoutOtherTopics(from.acls(), copies::containsKey);
     if (choice.isEverything()) {
-      quotas = from.quotas();
+      readQuotas();
       new StateReader(source, "source").users().forEach(login -> missingUsers.add(login.user()));
       new StateReader(target, "target").users().forEach(login -> missingUsers.remove(login.user()));
     } else {
@@ -178,6 +188,7 @@ final class MirrorSurvey {
         (name, copy) -> {
           TopicSpec original = found.topics().get(name);
           if (original != null && original.hasOrigin(String.valueOf(copy.copyOf()))) {
+            sources.put(name, original);
             originals.put(
                 name,
                 CopiedConfig.expected(

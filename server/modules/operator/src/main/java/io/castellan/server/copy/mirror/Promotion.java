@@ -141,6 +141,7 @@ final class Promotion {
   private boolean status() {
     MirrorSurvey survey = look().run();
     survey.differences.addAll(survey.compareCopiedState());
+    survey.differences.addAll(compareKeys(survey));
     boolean caughtUp = settle(survey);
     report.line(
         "%s: %s, %s."
@@ -154,17 +155,20 @@ final class Promotion {
   private boolean promote(boolean force, boolean addsQuotas, long patienceMs)
       throws InterruptedException {
     MirrorSurvey survey = CopyContext.retryUntil(patienceMs, () -> look().run(), this::isReady);
+    // Before the second look, which finds what is written meanwhile.
+    List<Difference> keys = compareKeys(survey);
     if (force ? survey.differences.isEmpty() : isReady(survey)) {
       MirrorSurvey before = survey;
       TimeUnit.MILLISECONDS.sleep(QUIET_MS);
       survey = look().run();
       findActivity(before, survey);
     }
+    survey.differences.addAll(keys);
+    if (addsQuotas && !options.topics.isEverything()) {
+      survey.readQuotas();
+    }
     if (isReady(survey)) {
-      StateWriter writer = new StateWriter(target, report, COMMIT_PATIENCE_MS);
-      writer.groups(survey.groups, survey.ends);
-      writer.quotas(addsQuotas ? survey.quotas : List.of());
-      survey.differences.addAll(survey.compareCopiedState());
+      copyState(survey, addsQuotas);
     } else if (!addsQuotas) {
       survey.compareCopiedState().stream()
           .filter(each -> each.is(Kind.QUOTAS))
@@ -178,6 +182,26 @@ final class Promotion {
     TopicMarks.release(target, survey.copies.keySet());
     report.line("Promoted " + count(survey.copies.size(), "topic") + ".");
     return true;
+  }
+
+  /** Reads whole topics, and so only if nothing else is missing. */
+  private List<Difference> compareKeys(MirrorSurvey survey) {
+    return isReady(survey)
+        ? new KeyCheck(source, target).run(survey.sources, acceptance, report)
+        : List.of();
+  }
+
+  private void copyState(MirrorSurvey survey, boolean addsQuotas) throws InterruptedException {
+    StateWriter writer = new StateWriter(target, report, COMMIT_PATIENCE_MS);
+    if (survey.compareCopiedState().stream().anyMatch(each -> each.is(Kind.GROUP))) {
+      // A mirror that is behind may have an older commit in flight. It sends no further one once it
+      // sees these.
+      writer.groups(survey.groups, survey.ends);
+      TimeUnit.MILLISECONDS.sleep(QUIET_MS);
+    }
+    writer.groups(survey.groups, survey.ends);
+    writer.quotas(addsQuotas ? survey.quotas : List.of());
+    survey.differences.addAll(survey.compareCopiedState());
   }
 
   private boolean isReady(MirrorSurvey survey) {

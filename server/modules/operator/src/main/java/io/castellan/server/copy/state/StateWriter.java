@@ -114,6 +114,16 @@ public final class StateWriter {
                 .filter(start -> start.offset() > present.getOrDefault(start.id(), -1L))
                 .toList());
     if (!changes.isEmpty()) {
+      // A promotion may have moved it since a mirror read all groups.
+      admin
+          .askCoordinator(
+              group,
+              OffsetCalls.fetchShare(List.of(group)).map(all -> all.get(0)),
+              now -> now.error())
+          .offsets()
+          .forEach(
+              (id, at) ->
+                  changes.computeIfPresent(id, (key, start) -> Math.max(start, at.offset())));
       admin
           .askCoordinator(
               group, OffsetCalls.alterShare(group, changes).map(AdminError::first), error -> error)
