@@ -2,12 +2,11 @@ package io.castellan.server.aws;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.auth.oauth.OAuthBearerClientLogin;
 import io.castellan.server.config.KafkaClientSecurityConfig;
-import io.castellan.server.json.JsonMappers;
+import io.castellan.server.json.JsonFactories;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -71,15 +70,18 @@ public final class MskIamLogin implements SaslClientLogin {
   public ClientExchange newExchange(String host) throws SaslException {
     String region = regionOf(host);
     if (mechanism.equals(KafkaClientSecurityConfig.IAM_MECHANISM)) {
-      ObjectNode payload =
-          JsonMappers.object()
-              .put("version", VERSION)
-              .put("host", host)
-              .put("user-agent", USER_AGENT);
-      presign(host, region)
-          .forEachRawQueryParameter(
-              (name, values) -> payload.put(name.toLowerCase(Locale.ROOT), values.get(0)));
-      return new Exchange(JsonMappers.bytes(payload));
+      var signed = presign(host, region).rawQueryParameters();
+      return new Exchange(
+          JsonFactories.writeObject(
+              json -> {
+                json.writeStringField("version", VERSION);
+                json.writeStringField("host", host);
+                json.writeStringField("user-agent", USER_AGENT);
+                for (var each : signed.entrySet()) {
+                  json.writeStringField(
+                      each.getKey().toLowerCase(Locale.ROOT), each.getValue().get(0));
+                }
+              }));
     }
     String url =
         presign("kafka." + region + ".amazonaws.com", region).getUri()
