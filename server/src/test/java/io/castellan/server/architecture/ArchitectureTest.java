@@ -549,6 +549,8 @@ class ArchitectureTest {
                 "server.console",
                 "server.command",
                 "server.copy.backup",
+                "server.copy.restore",
+                "server.copy.store",
                 "server.ops",
                 "server.schemas"),
             "com.fasterxml.jackson.databind.JsonNode"),

@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** AMQP's definitions as the management API exports them. A backup adds its feeds' offsets. */
-record AmqpExport(ObjectNode json) {
-  static final String OFFSETS = "feed_offsets";
+public record AmqpExport(ObjectNode json) {
+  public static final String OFFSETS = "feed_offsets";
 
   /** A classic or quorum queue that is fed from a topic. */
-  record FedQueue(ObjectNode json) {
+  public record FedQueue(ObjectNode json) {
     String vhost() {
       return json.path("vhost").asText();
     }
@@ -28,20 +28,20 @@ record AmqpExport(ObjectNode json) {
       return json.path("name").asText();
     }
 
-    String topic() {
+    public String topic() {
       return json.path("arguments").path("x-kafka-topic").asText();
     }
 
     /** Returns the offsets by partition, or none for the topic's start. */
-    List<Long> offsets() {
+    public List<Long> offsets() {
       return json.path(OFFSETS).valueStream().map(JsonNode::asLong).toList();
     }
 
-    void setOffsets(List<Long> offsets) {
+    public void setOffsets(List<Long> offsets) {
       offsets.forEach(json.putArray(OFFSETS)::add);
     }
 
-    Difference difference(String text) {
+    public Difference difference(String text) {
       return Kind.QUEUE.of(name(), this + " " + text);
     }
 
@@ -51,11 +51,11 @@ record AmqpExport(ObjectNode json) {
     }
   }
 
-  static AmqpExport parse(ByteBuf content) throws IOException {
+  public static AmqpExport parse(ByteBuf content) throws IOException {
     return new AmqpExport(JsonMappers.DEFAULT.readValue(content.toString(UTF_8), ObjectNode.class));
   }
 
-  List<FedQueue> feeds() {
+  public List<FedQueue> feeds() {
     return json.path("queues")
         .valueStream()
         .filter(AmqpExport::isFed)
@@ -64,7 +64,7 @@ record AmqpExport(ObjectNode json) {
   }
 
   /** Removes a queue and its bindings. */
-  void remove(FedQueue queue) {
+  public void remove(FedQueue queue) {
     json.withArrayProperty("queues").removeIf(queue.json::equals);
     json.withArrayProperty("bindings")
         .removeIf(
@@ -75,7 +75,7 @@ record AmqpExport(ObjectNode json) {
   }
 
   /** Returns the part that creates the streams' topics, and starts no feed or shovel. */
-  AmqpExport streams() {
+  public AmqpExport streams() {
     ObjectNode part = only("vhosts", "policies");
     part.putArray("queues")
         .addAll(json.path("queues").valueStream().filter(AmqpExport::isStream).toList());
@@ -83,12 +83,12 @@ record AmqpExport(ObjectNode json) {
   }
 
   /** Returns a part that changes no login. */
-  AmqpExport topology() {
+  public AmqpExport topology() {
     return new AmqpExport(only("vhosts", "policies", "exchanges", "queues", "bindings"));
   }
 
   /** Returns the vhosts, policies, exchanges and queues that another export does not have. */
-  List<String> missingIn(AmqpExport other) {
+  public List<String> missingIn(AmqpExport other) {
     Set<String> present = other.names().collect(Collectors.toSet());
     return names().filter(name -> !present.contains(name)).toList();
   }

@@ -4,6 +4,8 @@ import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,19 +24,6 @@ final class BackupInspector implements CopyContext.Action {
   BackupInspector(LocationOptions location, boolean verifies) {
     this.location = location;
     this.verifies = verifies;
-  }
-
-  static String describe(BackupManifest backup) {
-    BackupExtras extras = backup.extras();
-    return "%s is %s: %s, %s, %s, %s, %s."
-        .formatted(
-            backup.title(),
-            backup.problems().isEmpty() ? "complete" : "incomplete",
-            count(backup.topics().size(), "topic"),
-            count(extras.groups().size(), "group"),
-            count(extras.acls().size(), "ACL"),
-            extras.amqp() == null ? "no AMQP definitions (--amqp)" : "AMQP's definitions",
-            extras.znodes().isEmpty() ? "no znodes (--zookeeper)" : "ZooKeeper's tree");
   }
 
   @Override
@@ -65,7 +54,7 @@ final class BackupInspector implements CopyContext.Action {
   }
 
   private static void print(BackupManifest manifest, CopyReport report) {
-    report.line(describe(manifest));
+    report.line(manifest.summary());
     int carried = manifest.topics().size() - manifest.readTopics().size();
     if (carried > 0) {
       report.line("  It has " + count(carried, "topic") + " only as an earlier backup did.");

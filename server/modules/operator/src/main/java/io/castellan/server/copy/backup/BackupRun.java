@@ -12,8 +12,6 @@ import io.castellan.server.copy.CopyCursor;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TopicChoice;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
-import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.CopyTail;
 import io.castellan.server.copy.core.Difference;
@@ -24,6 +22,12 @@ import io.castellan.server.copy.core.SourceLog;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.copy.state.Inventory;
 import io.castellan.server.copy.state.InventoryComparison;
+import io.castellan.server.copy.store.BackupExtras;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.StoredLog;
+import io.castellan.server.copy.store.BackupManifest.StoredTopic;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.ExtentScan;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -151,7 +155,7 @@ final class BackupRun {
   private Stage stageOf(String topic) {
     if (topic.equals(TopicChoice.SCHEMAS)) {
       return Stage.SCHEMAS;
-    } else if (PartitionBackup.isCompacted(requireNonNull(copied.get(topic)))) {
+    } else if (requireNonNull(copied.get(topic)).compacts()) {
       return topic.contains("offset") ? Stage.OFFSETS : Stage.STATE;
     }
     return TopicChoice.isRepartition(topic) ? Stage.STATE : Stage.RECORDS;

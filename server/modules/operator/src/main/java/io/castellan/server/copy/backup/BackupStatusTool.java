@@ -9,6 +9,8 @@ import io.castellan.server.cli.TextTable;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;

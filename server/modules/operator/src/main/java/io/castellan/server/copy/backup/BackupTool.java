@@ -14,6 +14,11 @@ import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.store.BackupDamageException;
+import io.castellan.server.copy.store.BackupExtras;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.StoreOptions;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.lane.Clock;
@@ -152,7 +157,7 @@ public final class BackupTool implements CopyContext.Action {
     BackupManifest backup = run.finish(extras, differences);
     backup.accepted().forEach(each -> report.notice("Accepted: " + each));
     boolean isComplete = acceptance.settle(backup.differences(), report);
-    report.line(BackupInspector.describe(backup) + " It added " + bytes(writer.addedBytes()) + ".");
+    report.line(backup.summary() + " It added " + bytes(writer.addedBytes()) + ".");
     return isComplete;
   }
 

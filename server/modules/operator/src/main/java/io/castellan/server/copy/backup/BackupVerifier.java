@@ -5,8 +5,14 @@ import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static io.castellan.server.text.NumberAndTimeFormatter.list;
 
 import io.castellan.server.copy.CopyReport;
-import io.castellan.server.copy.backup.BackupIndex.Extent;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupDamageException;
+import io.castellan.server.copy.store.BackupIndex.Extent;
+import io.castellan.server.copy.store.BackupKeys;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.ExtentScan;
+import io.castellan.server.copy.store.LegacyManifest;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashSet;

@@ -21,7 +21,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Exports and imports AMQP's definitions through the management API. */
-final class DefinitionsApi {
+public final class DefinitionsApi {
   private static final String DEFINITIONS = "definitions";
   private static final int TIMEOUT_MS = 300_000;
   private static final int MAX_BYTES = 64 << 20;
@@ -53,7 +53,7 @@ final class DefinitionsApi {
         "--amqp must be http[s]://HOST:PORT. Put amqp.user and amqp.password into the file of --command-config");
   }
 
-  AmqpExport export() throws IOException {
+  public AmqpExport export() throws IOException {
     JsonNode json = JsonMappers.readOrMissing(JsonMappers.STRICT, send("GET", DEFINITIONS, null));
     if (!json.has("vhosts")) {
       throw new IOException(url + " did not answer with definitions. Is that the management port?");
@@ -62,7 +62,7 @@ final class DefinitionsApi {
   }
 
   /** Returns the offsets below which a queue has finished, or null if the server does not say. */
-  @Nullable List<Long> position(FedQueue queue) throws IOException {
+  public @Nullable List<Long> position(FedQueue queue) throws IOException {
     String path = "queues/" + segment(queue.vhost()) + "/" + segment(queue.name()) + "/feed";
     return JsonMappers.DEFAULT.readTree(send("GET", path, null)) instanceof ObjectNode json
         ? new FedQueue(json).offsets()
@@ -79,7 +79,7 @@ final class DefinitionsApi {
         .findValuesAsText("name");
   }
 
-  void load(AmqpExport definitions) throws IOException {
+  public void load(AmqpExport definitions) throws IOException {
     send("POST", DEFINITIONS, definitions.json().toString());
   }
 

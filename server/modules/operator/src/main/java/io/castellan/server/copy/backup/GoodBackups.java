@@ -1,7 +1,12 @@
 package io.castellan.server.copy.backup;
 
-import io.castellan.server.copy.backup.BackupManifest.Blob;
-import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
+import io.castellan.server.copy.store.BackupDamageException;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupManifest.StoredTopic;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.ExtentScan;
+import io.castellan.server.copy.store.LegacyManifest;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Map;

@@ -3,6 +3,10 @@ package io.castellan.server.copy.backup;
 import static io.castellan.server.text.NumberAndTimeFormatter.duration;
 import static io.castellan.server.text.NumberAndTimeFormatter.number;
 
+import io.castellan.server.copy.store.BackupKeys;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.LegacyManifest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

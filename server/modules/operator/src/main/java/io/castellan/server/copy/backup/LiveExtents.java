@@ -2,9 +2,13 @@ package io.castellan.server.copy.backup;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.server.copy.backup.BackupIndex.Extent;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
+import io.castellan.server.copy.store.BackupDamageException;
+import io.castellan.server.copy.store.BackupIndex;
+import io.castellan.server.copy.store.BackupIndex.Extent;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupManifest.StoredLog;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.kafkaclient.PartitionId;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,6 +2,8 @@ package io.castellan.server.copy.backup;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyContext;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.StoreOptions;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.StoreConfig;
 import java.util.function.Function;

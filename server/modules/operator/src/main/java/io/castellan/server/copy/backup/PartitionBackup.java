@@ -2,7 +2,6 @@ package io.castellan.server.copy.backup;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.copy.TopicChoice;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.CopyTail;
 import io.castellan.server.copy.core.Difference;
@@ -11,6 +10,9 @@ import io.castellan.server.copy.core.LiveKeys;
 import io.castellan.server.copy.core.OffsetRange;
 import io.castellan.server.copy.core.SourceLog;
 import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.StoredLog;
+import io.castellan.server.copy.store.ExtentScan;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
@@ -147,10 +149,6 @@ final class PartitionBackup {
     }
   }
 
-  static boolean isCompacted(TopicSpec spec) {
-    return spec.config().getOrDefault("cleanup.policy", "").contains("compact");
-  }
-
   private boolean isDueForBase(ExtentScan.Found stored) {
     BackupManifest.Base base = log.base();
 
@@ -168,7 +166,7 @@ final class PartitionBackup {
       tombstoneMs = 0;
       return;
     }
-    isCompacted |= isCompacted(spec);
+    isCompacted |= spec.compacts();
     tombstoneMs =
         Math.min(
             tombstoneMs,

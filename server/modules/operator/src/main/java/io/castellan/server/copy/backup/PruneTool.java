@@ -2,6 +2,7 @@ package io.castellan.server.copy.backup;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyContext;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that name the servers which a backup reads or a restore writes. */
-final class ServerOptions {
+public final class ServerOptions {
   @Mixin ClusterOptions cluster = new ClusterOptions();
 
   @Option(
@@ -23,14 +23,14 @@ final class ServerOptions {
       paramLabel = "http[s]://HOST:15672",
       description =
           "The management API, for AMQP's definitions. Its login is amqp.user and amqp.password in the profile or file")
-  @Nullable String amqp;
+  public @Nullable String amqp;
 
   @Option(
       names = "--zookeeper",
       paramLabel = "HOST:PORT,…[/PATH]",
       description =
           "The ensemble, for the applications' znodes. It uses zookeeper.digest and zookeeper.ssl.* of the profile or file")
-  @Nullable String zooKeeper;
+  public @Nullable String zooKeeper;
 
   @Option(
       names = "--schema-registry",
@@ -48,7 +48,7 @@ final class ServerOptions {
   private @Nullable ClusterTarget target;
 
   /** Finds the brokers. The current profile's logins go to no address from the command line. */
-  void resolve(Invocation call) {
+  public void resolve(Invocation call) {
     if (zooKeeper != null && zooKeeper.isBlank()) {
       throw new ConfigException("--zookeeper is empty. Is a shell variable not set?");
     }
@@ -74,26 +74,26 @@ final class ServerOptions {
         || address.matches("(https?://)?(localhost|127[.\\d]+|\\[::1])([:/,].*)?");
   }
 
-  long patienceMs() {
+  public long patienceMs() {
     if (waitSeconds < 1) {
       throw new ConfigException("--wait must be at least 1");
     }
     return 1000L * waitSeconds;
   }
 
-  ClusterClient kafka(String role, CopyContext context) throws IOException {
+  public ClusterClient kafka(String role, CopyContext context) throws IOException {
     return context.connect(role, Objects.requireNonNull(target));
   }
 
-  RegistrySide registry() {
+  public RegistrySide registry() {
     return new RegistrySide("--schema-registry", registry, Objects.requireNonNull(target));
   }
 
-  @Nullable DefinitionsApi amqp() {
+  public @Nullable DefinitionsApi amqp() {
     return amqp == null ? null : new DefinitionsApi(amqp, entries());
   }
 
-  @Nullable ZnodeCopier zooKeeper(CopyContext context) {
+  public @Nullable ZnodeCopier zooKeeper(CopyContext context) {
     return zooKeeper == null ? null : new ZnodeCopier(zooKeeper, entries(), context);
   }
 

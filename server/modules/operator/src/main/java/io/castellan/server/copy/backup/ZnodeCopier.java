@@ -10,10 +10,12 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.state.ClusterState.StoredLogin;
+import io.castellan.server.copy.store.BackupExtras;
+import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.RequestBatches;
@@ -53,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  * Saves and restores the applications' persistent znodes. The brokers' own are left out, because
  * the cluster that is restored into has its own.
  */
-final class ZnodeCopier {
+public final class ZnodeCopier {
   private static final Pattern KAFKA =
       Pattern.compile(
           "/(admin/(delete_topics|reassign_partitions|preferred_replica_election)|brokers|cluster/(id|castellan_starts_\\d+)|config/(topics|brokers|users|clients|ips|groups|client-metrics|changes)|controller|controller_epoch|delegation_token|feature|isr_change_notification|kafka-acl[^/]*|latest_producer_id_block|log_dir_event_notification|migration)");
@@ -250,7 +252,7 @@ final class ZnodeCopier {
   }
 
   /** Creates the znodes that are missing, and returns those that it leaves with other data. */
-  List<Difference> restore(BackupStore store, List<Blob> blobs) throws IOException {
+  public List<Difference> restore(BackupStore store, List<Blob> blobs) throws IOException {
     requireRoot();
     List<Difference> others = new ArrayList<>();
     long created = 0;

@@ -26,6 +26,10 @@ public record TopicSpec(String origin, int partitions, int replicas, Map<String,
     return (origin + "/").startsWith(other + "/") || other.startsWith(origin + "/");
   }
 
+  public boolean compacts() {
+    return config.getOrDefault("cleanup.policy", "").contains("compact");
+  }
+
   /** Returns the origin of the topic that is being copied into this one, or null. */
   public @Nullable String copyOf() {
     return config.get(TopicConfig.COPY_KEY);

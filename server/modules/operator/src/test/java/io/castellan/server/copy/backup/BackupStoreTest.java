@@ -8,6 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.store.BackupCodec;
+import io.castellan.server.copy.store.BackupIndex;
+import io.castellan.server.copy.store.BackupKeys;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.json.JsonMappers;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

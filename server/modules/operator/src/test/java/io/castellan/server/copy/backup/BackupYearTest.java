@@ -7,12 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.backup.SimulatedTopic.Entry;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.OffsetRange;
 import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.StoredTopic;
 import io.castellan.testing.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -118,7 +119,7 @@ class BackupYearTest {
           for (int i = 0; i < records; i++) {
             topic.append(random.nextInt(12), chance(7) ? 0 : random.nextLong());
           }
-          if (PartitionBackup.isCompacted(topic.spec()) && chance(4)) {
+          if (topic.spec().compacts() && chance(4)) {
             topic.clean();
           }
         });
@@ -287,7 +288,7 @@ class BackupYearTest {
                               .filter(each -> each.offset() < range.to())
                               .toList()),
                   name);
-              if (PartitionBackup.isCompacted(truth.spec)) {
+              if (truth.spec.compacts()) {
                 assertEquals(truth.topic.table(range), SimulatedTopic.table(entries), name);
               } else if (!name.equals("fickle") && !(isCut && name.equals("app-repartition"))) {
                 assertEquals(

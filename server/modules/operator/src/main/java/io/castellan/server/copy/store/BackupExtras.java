@@ -1,15 +1,15 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.server.copy.GroupOffsetCopier.Commit;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.TopicAcls;
 import io.castellan.server.copy.state.ClusterState;
 import io.castellan.server.copy.state.ClusterState.StoredLogin;
 import io.castellan.server.copy.state.GroupSnapshot;
+import io.castellan.server.copy.store.BackupManifest.Blob;
 import io.castellan.server.kafkaclient.admin.QuotaCalls.EntityQuota;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param unread what the backup could not read of all this
  * @param schemas those from a registry's API
  */
-record BackupExtras(
+public record BackupExtras(
     Map<String, List<Commit>> groups,
     List<AclCreation> acls,
     @Nullable AmqpPart amqp,
@@ -39,17 +39,18 @@ record BackupExtras(
     List<String> deletedTopics,
     List<Difference> unread,
     @Nullable Blob schemas) {
-  static final BackupExtras NONE = of(ClusterState.NONE, null, List.of(), List.of(), List.of());
+  public static final BackupExtras NONE =
+      of(ClusterState.NONE, null, List.of(), List.of(), List.of());
 
   /** AMQP's definitions with their feeds' offsets, and the topics that streams have created. */
-  record AmqpPart(Blob definitions, List<String> streamTopics) {}
+  public record AmqpPart(Blob definitions, List<String> streamTopics) {}
 
   /** Stores content in the backup that is being taken. */
-  interface BlobSink {
+  public interface BlobSink {
     Blob add(ByteBuf content) throws IOException;
   }
 
-  BackupExtras {
+  public BackupExtras {
     shareGroups = requireNonNullElse(shareGroups, Map.of());
     groupConfigs = requireNonNullElse(groupConfigs, Map.of());
     quotas = requireNonNullElse(quotas, List.of());
@@ -58,7 +59,7 @@ record BackupExtras(
     unread = requireNonNullElse(unread, List.of());
   }
 
-  static BackupExtras of(
+  public static BackupExtras of(
       ClusterState state,
       @Nullable AmqpPart amqp,
       List<Blob> znodes,
@@ -79,7 +80,7 @@ record BackupExtras(
         null);
   }
 
-  BackupExtras withSchemas(Blob blob) {
+  public BackupExtras withSchemas(Blob blob) {
     return new BackupExtras(
         groups,
         acls,
@@ -95,7 +96,7 @@ record BackupExtras(
   }
 
   /** Takes the offsets and ACLs of some topics from another backup. */
-  BackupExtras withTopicsOf(BackupExtras other, Set<String> topics) {
+  public BackupExtras withTopicsOf(BackupExtras other, Set<String> topics) {
     GroupSnapshot offsets =
         state()
             .groups()
@@ -125,13 +126,13 @@ record BackupExtras(
         schemas);
   }
 
-  ClusterState state() {
+  public ClusterState state() {
     return new ClusterState(
         new GroupSnapshot(groups, shareGroups, groupConfigs), acls, quotas, users);
   }
 
   /** Returns the blobs that it refers to. */
-  Stream<Blob> blobs() {
+  public Stream<Blob> blobs() {
     return Stream.concat(
         Stream.ofNullable(amqp).map(AmqpPart::definitions),
         Stream.concat(znodes.stream(), Stream.ofNullable(schemas)));

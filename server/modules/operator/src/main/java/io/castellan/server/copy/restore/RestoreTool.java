@@ -1,4 +1,4 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.Acceptance;
@@ -7,8 +7,12 @@ import io.castellan.server.copy.CopyRate;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.TargetOptions;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.backup.ServerOptions;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
+import io.castellan.server.copy.store.BackupExtras;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.StoreOptions;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;

@@ -1,12 +1,16 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.backup.AmqpExport;
 import io.castellan.server.copy.backup.AmqpExport.FedQueue;
+import io.castellan.server.copy.backup.DefinitionsApi;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
+import io.castellan.server.copy.store.BackupExtras;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.kafkaclient.PartitionId;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static io.castellan.server.text.NumberAndTimeFormatter.time;
 import static java.util.Objects.requireNonNull;
 
@@ -28,7 +29,7 @@ import java.util.stream.Collectors;
  * @param retired the topics that were deleted or forgotten, so that no new backup of them is due
  * @param endedRuns the markers of the earlier runs that it makes needless
  */
-record BackupManifest(
+public record BackupManifest(
     int format,
     int number,
     long timeMs,
@@ -41,10 +42,10 @@ record BackupManifest(
     List<Difference> accepted,
     Set<String> retired,
     Set<String> endedRuns) {
-  static final int FORMAT = 2;
+  public static final int FORMAT = 2;
 
   /** A range of an object, with the CRC-32C of the stored bytes. */
-  record Blob(String key, int position, int length, int crc) {}
+  public record Blob(String key, int position, int length, int crc) {}
 
   /**
    * How a generation began.
@@ -53,16 +54,16 @@ record BackupManifest(
    * @param exactFrom the offset by which every record that compaction had removed is superseded
    * @param verified whether it is known to have missed no tombstone
    */
-  record Base(long generation, long timeMs, long bytes, long exactFrom, boolean verified) {
-    static final long NEVER_EXACT = Long.MAX_VALUE;
+  public record Base(long generation, long timeMs, long bytes, long exactFrom, boolean verified) {
+    public static final long NEVER_EXACT = Long.MAX_VALUE;
   }
 
   /** A partition's offsets at the time of the backup; see {@link CopyTail}. */
-  record StoredLog(long start, long end, long fingerprint, Base base) {
-    static final StoredLog EMPTY =
+  public record StoredLog(long start, long end, long fingerprint, Base base) {
+    public static final StoredLog EMPTY =
         new StoredLog(0, 0, CopyTail.UNKNOWN, new Base(0, 0, 0, 0, true));
 
-    StoredLog between(long from, long to) {
+    public StoredLog between(long from, long to) {
       return new StoredLog(from, to, fingerprint, base);
     }
   }
@@ -76,19 +77,19 @@ record BackupManifest(
    * @param logs by partition, without those that have never been read
    * @param lacks if it is carried, the records that the last backup to read it failed to store
    */
-  record StoredTopic(
+  public record StoredTopic(
       TopicSpec spec,
       int since,
       long timeMs,
       boolean carried,
       Map<Integer, StoredLog> logs,
       List<Difference> lacks) {
-    StoredLog log(int partition) {
+    public StoredLog log(int partition) {
       return logs.getOrDefault(partition, StoredLog.EMPTY);
     }
   }
 
-  static Map<PartitionId, StoredLog> logsOf(Map<String, StoredTopic> topics) {
+  public static Map<PartitionId, StoredLog> logsOf(Map<String, StoredTopic> topics) {
     Map<PartitionId, StoredLog> logs = new HashMap<>();
     topics.forEach(
         (name, topic) ->
@@ -97,7 +98,7 @@ record BackupManifest(
   }
 
   /** Returns its topics as a later backup takes them over, with logs that it may change. */
-  Map<String, StoredTopic> carriedTopics() {
+  public Map<String, StoredTopic> carriedTopics() {
     Map<String, List<Difference>> lacking =
         differences.stream()
             .filter(each -> each.is(Kind.RECORDS) || each.is(Kind.GAP))
@@ -115,19 +116,19 @@ record BackupManifest(
     return carried;
   }
 
-  List<String> problems() {
+  public List<String> problems() {
     return differences.stream().map(Difference::text).toList();
   }
 
   /** Returns the topics that this backup read. */
-  Set<String> readTopics() {
+  public Set<String> readTopics() {
     Set<String> names = new HashSet<>(topics.keySet());
     names.removeIf(name -> !finished || requireNonNull(topics.get(name)).carried);
     return names;
   }
 
   /** Returns the topics of which this was a good backup when it was taken. */
-  Set<String> goodTopics() {
+  public Set<String> goodTopics() {
     Set<String> lacking = accepted.stream().map(Difference::name).collect(Collectors.toSet());
     Set<String> names = readTopics();
     names.removeIf(
@@ -135,7 +136,19 @@ record BackupManifest(
     return names;
   }
 
-  String title() {
+  public String summary() {
+    return "%s is %s: %s, %s, %s, %s, %s."
+        .formatted(
+            title(),
+            problems().isEmpty() ? "complete" : "incomplete",
+            count(topics.size(), "topic"),
+            count(extras.groups().size(), "group"),
+            count(extras.acls().size(), "ACL"),
+            extras.amqp() == null ? "no AMQP definitions (--amqp)" : "AMQP's definitions",
+            extras.znodes().isEmpty() ? "no znodes (--zookeeper)" : "ZooKeeper's tree");
+  }
+
+  public String title() {
     return (finished ? "Backup " : "Checkpoint ") + number + " of " + time(timeMs);
   }
 }

@@ -1,13 +1,14 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.RegistrySide;
 import io.castellan.server.copy.TopicChoice;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
+import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.schemas.RegistrySnapshot;

@@ -1,13 +1,13 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.server.copy.backup.BackupIndex.Extent;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
-import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.store.BackupIndex.Extent;
+import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupManifest.StoredLog;
+import io.castellan.server.copy.store.BackupManifest.StoredTopic;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * A manifest of format 1, which release 0.4 wrote. It is also the index of the records that it
  * added, and all earlier ones are its other indexes. A topic has one generation.
  */
-record LegacyManifest(
+public record LegacyManifest(
     int number,
     long timeMs,
     boolean finished,
@@ -26,7 +26,7 @@ record LegacyManifest(
     List<Range> extents,
     BackupExtras extras,
     List<String> problems) {
-  static final int FORMAT = 1;
+  public static final int FORMAT = 1;
 
   record Range(String topic, int partition, long from, long to, long maxTimestamp, Blob blob) {}
 

@@ -1,13 +1,18 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.TopicAcls;
 import io.castellan.server.copy.state.StateReader;
+import io.castellan.server.copy.store.BackupExtras;
+import io.castellan.server.copy.store.BackupKeys;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.StoredLog;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.LegacyManifest;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;

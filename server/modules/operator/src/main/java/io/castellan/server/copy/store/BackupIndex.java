@@ -1,8 +1,8 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
-import io.castellan.server.copy.backup.BackupManifest.Blob;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupManifest.StoredLog;
 import io.castellan.server.kafkaclient.PartitionId;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * The contents of some data objects, in the order in which they were written. It is stored as JSON,
  * so the components' names must not change.
  */
-record BackupIndex(List<Extent> extents, @Nullable Checkpoint checkpoint) {
+public record BackupIndex(List<Extent> extents, @Nullable Checkpoint checkpoint) {
   /** The batches of a partition from one offset up to another; see {@link Chunk}. */
-  record Extent(
+  public record Extent(
       String topic,
       int partition,
       long generation,
@@ -28,11 +28,11 @@ record BackupIndex(List<Extent> extents, @Nullable Checkpoint checkpoint) {
       long records,
       long firstHole,
       Blob blob) {
-    PartitionId id() {
+    public PartitionId id() {
       return new PartitionId(topic, partition);
     }
 
-    boolean belongsTo(StoredLog log) {
+    public boolean belongsTo(StoredLog log) {
       return generation == log.base().generation()
           && Math.max(from, log.start()) < Math.min(to, log.end());
     }
@@ -44,17 +44,17 @@ record BackupIndex(List<Extent> extents, @Nullable Checkpoint checkpoint) {
    * @param parent the key of the manifest that the run continues
    * @param previous the id of the index with the last checkpoint
    */
-  record Checkpoint(
+  public record Checkpoint(
       @Nullable String parent,
       @Nullable String previous,
       List<Advance> logs,
       List<Difference> gaps) {}
 
   /** A partition's new state, with what identifies its topic. */
-  record Advance(PartitionId id, String origin, int since, StoredLog log) {}
+  public record Advance(PartitionId id, String origin, int since, StoredLog log) {}
 
   /** Groups extents by their object, and keeps their order. */
-  static Collection<List<Extent>> byObject(Stream<Extent> extents) {
+  public static Collection<List<Extent>> byObject(Stream<Extent> extents) {
     return extents
         .collect(
             Collectors.groupingBy(

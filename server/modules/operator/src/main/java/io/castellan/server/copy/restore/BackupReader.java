@@ -1,4 +1,4 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import static java.util.Objects.requireNonNull;
 
@@ -6,13 +6,19 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.copy.BatchSource;
 import io.castellan.server.copy.PartitionFailures;
-import io.castellan.server.copy.backup.BackupIndex.Extent;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.ChunkBuilder;
 import io.castellan.server.copy.core.CopyTail;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.OffsetRange;
 import io.castellan.server.copy.core.SourceLog;
+import io.castellan.server.copy.store.BackupDamageException;
+import io.castellan.server.copy.store.BackupIndex;
+import io.castellan.server.copy.store.BackupIndex.Extent;
+import io.castellan.server.copy.store.BackupKeys;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.ExtentScan;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
 import java.io.IOException;
@@ -37,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A partition stops at damage, and the others go on. So a restore can resume once the object has
  * been put back, and no repeated restore hides the loss. With {@link #skipLosses} it goes on too.
  */
-final class BackupReader implements BatchSource {
+public final class BackupReader implements BatchSource {
   private final BackupStore store;
   private final String key;
 
@@ -59,7 +65,7 @@ final class BackupReader implements BatchSource {
    * @param untilMs each partition ends before its first record that is later, and starts where the
    *     last backup before that time does
    */
-  BackupReader(
+  public BackupReader(
       BackupStore store, String key, BackupManifest backup, Map<String, String> names, long untilMs)
       throws IOException {
     this.store = store;
@@ -72,7 +78,7 @@ final class BackupReader implements BatchSource {
   }
 
   /** Returns each partition's range, cut and timestamps, by its name in the target. */
-  Map<PartitionId, RecordSelection.Part> parts() {
+  public Map<PartitionId, RecordSelection.Part> parts() {
     return parts;
   }
 
@@ -80,12 +86,12 @@ final class BackupReader implements BatchSource {
    * Returns what the records lack: gaps, damage, and states that a partition may never have had.
    * Topics have their names in the backup. Reading may find further damage.
    */
-  List<Difference> differences() {
+  public List<Difference> differences() {
     return selection.differences();
   }
 
   /** Leaves out the offsets of these losses, and goes on behind them. */
-  void skipLosses(Predicate<Difference> accepted) {
+  public void skipLosses(Predicate<Difference> accepted) {
     skips = accepted;
   }
 

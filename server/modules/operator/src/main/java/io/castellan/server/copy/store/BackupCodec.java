@@ -1,4 +1,4 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * refuses it by name. As in tiered storage, it carries its AES key, encrypted with an RSA key. The
  * AES key of an index also encrypts its extents.
  */
-final class BackupCodec {
-  static final BackupCodec PLAIN = new BackupCodec(null);
+public final class BackupCodec {
+  public static final BackupCodec PLAIN = new BackupCodec(null);
 
   private static final int MAX_KEY_FILE_BYTES = 1 << 16;
 
@@ -44,8 +44,8 @@ final class BackupCodec {
   private record Keys(String id, KeyRing ring, DataKey own, KeyRing.Wrapped wrapped) {}
 
   /** An envelope's content. In format 1, that is the whole object. */
-  record Opened(int format, InputStream json, @Nullable DataKey key) {
-    <T> T as(Class<T> type) throws IOException {
+  public record Opened(int format, InputStream json, @Nullable DataKey key) {
+    public <T> T as(Class<T> type) throws IOException {
       return reader(type).readValue(json);
     }
   }
@@ -57,7 +57,7 @@ final class BackupCodec {
     this.keys = keys;
   }
 
-  static BackupCodec encrypting(Path keyFile) {
+  public static BackupCodec encrypting(Path keyFile) {
     try (InputStream in = Files.newInputStream(keyFile)) {
       if (!(KeyRing.privateKey(new String(in.readNBytes(MAX_KEY_FILE_BYTES), UTF_8))
           instanceof RSAPrivateCrtKey secret)) {
@@ -94,7 +94,7 @@ final class BackupCodec {
         .without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
   }
 
-  byte[] seal(Object value) throws IOException {
+  public byte[] seal(Object value) throws IOException {
     var body = new ByteArrayOutputStream();
     JsonMappers.DEFAULT.writeValue(new GZIPOutputStream(body), value);
     return JsonMappers.DEFAULT.writeValueAsBytes(

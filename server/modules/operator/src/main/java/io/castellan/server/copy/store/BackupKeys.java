@@ -1,4 +1,4 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
 import java.util.HexFormat;
 import java.util.Locale;
@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * damage/data/...                   a note that this object was found damaged
  * </pre>
  */
-final class BackupKeys {
+public final class BackupKeys {
   static final String COPY = ".copy";
-  static final String MANIFESTS = "manifests/";
-  static final String INDEXES = "index/";
-  static final String DATA = "data/";
-  static final String RUNS = "runs/";
-  static final String DAMAGE = "damage/";
+  public static final String MANIFESTS = "manifests/";
+  public static final String INDEXES = "index/";
+  public static final String DATA = "data/";
+  public static final String RUNS = "runs/";
+  public static final String DAMAGE = "damage/";
 
   private static final String LEGACY_SEQUENCE = "-000000-";
   private static final Pattern VERSIONED =
@@ -41,23 +41,23 @@ final class BackupKeys {
               + "\\.\\d+|[0-9a-f-]{36}(\\.json)?)");
 
   /** A version of an index. Later tags sort higher. */
-  record Version(String id, String tag) {
-    static Version first(String id) {
+  public record Version(String id, String tag) {
+    public static Version first(String id) {
       return new Version(id, "000000-" + random());
     }
 
-    Version next() {
+    public Version next() {
       return new Version(
           id,
           String.format(
               Locale.ROOT, "%06d-%s", Integer.parseInt(tag.substring(0, 6)) + 1, random()));
     }
 
-    boolean isAfter(Version other) {
+    public boolean isAfter(Version other) {
       return tag.compareTo(other.tag) > 0;
     }
 
-    String indexStem() {
+    public String indexStem() {
       return INDEXES + id + "." + tag;
     }
 
@@ -73,21 +73,21 @@ final class BackupKeys {
   }
 
   /** Takes a key or an index's id. */
-  static int numberOf(String key) {
+  public static int numberOf(String key) {
     int start = key.indexOf('/') + 1;
     return Integer.parseInt(key, start, start + 9, 10);
   }
 
-  static String stem(String directory, int number) {
+  public static String stem(String directory, int number) {
     return String.format(Locale.ROOT, "%s%09d", directory, number);
   }
 
-  static String suffix(int crc) {
+  public static String suffix(int crc) {
     return "-" + HexFormat.of().toHexDigits(crc) + ".json";
   }
 
   /** The sequence starts at 1. */
-  static String newIndexId(int number, int sequence) {
+  public static String newIndexId(int number, int sequence) {
     return String.format(Locale.ROOT, "%09d-%06d-%s", number, sequence, random());
   }
 
@@ -100,7 +100,7 @@ final class BackupKeys {
   }
 
   /** Returns the index that a key belongs to. A manifest is one only in format 1. */
-  static @Nullable Version versionOf(String key) {
+  public static @Nullable Version versionOf(String key) {
     if (key.startsWith(MANIFESTS)) {
       String name = key.substring(MANIFESTS.length(), key.indexOf('.'));
       return new Version(name.replace("-", LEGACY_SEQUENCE), "000000");

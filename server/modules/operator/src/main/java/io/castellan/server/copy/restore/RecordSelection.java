@@ -1,17 +1,21 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.copy.TopicChoice;
-import io.castellan.server.copy.backup.BackupIndex.Extent;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
-import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.ChunkBuilder;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.OffsetRange;
+import io.castellan.server.copy.store.BackupIndex.Extent;
+import io.castellan.server.copy.store.BackupKeys;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.StoredLog;
+import io.castellan.server.copy.store.BackupManifest.StoredTopic;
+import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.ExtentScan;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -32,9 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>For a time between two backups, a partition is the earlier backup's log, followed by what the
  * later one has beyond it. So it has what retention and compaction removed after that time.
  */
-final class RecordSelection {
+public final class RecordSelection {
   /** What a restore gives of one partition. */
-  static final class Part {
+  public static final class Part {
     /** The ranges of one or two generations, in the order of their offsets. */
     private final List<StoredLog> pieces = new ArrayList<>();
 
@@ -56,7 +60,7 @@ final class RecordSelection {
       }
     }
 
-    OffsetRange range() {
+    public OffsetRange range() {
       return new OffsetRange(
           pieces.get(0).start(), Math.min(cut, pieces.get(pieces.size() - 1).end()));
     }
@@ -156,7 +160,7 @@ final class RecordSelection {
         (earlier == null ? alone : continued)
             .put(
                 new PartitionId(name, index),
-                new Part(topic.log(index), earlier, PartitionBackup.isCompacted(topic.spec())));
+                new Part(topic.log(index), earlier, topic.spec().compacts()));
       }
     }
     parts.putAll(continued);

@@ -1,4 +1,4 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.duration;
@@ -10,7 +10,6 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.TopicChoice;
-import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
@@ -20,6 +19,9 @@ import io.castellan.server.copy.core.RetentionForecast.LogContent;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.copy.state.ClusterState.StoredLogin;
 import io.castellan.server.copy.state.GroupSnapshot;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.StoredTopic;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.admin.QuotaCalls.EntityQuota;
 import io.castellan.server.lane.Clock;
@@ -145,9 +147,7 @@ final class RestorePlan {
       String text =
           "Topic %s gets %s=%s, which became %s between the two backups."
               .formatted(newName, key, value, later.config().getOrDefault(key, "the default"));
-      if (key.equals("cleanup.policy")
-          && value.contains("compact")
-          && !PartitionBackup.isCompacted(later)) {
+      if (key.equals("cleanup.policy") && value.contains("compact") && !later.compacts()) {
         doubts.add(
             Kind.CONFIG.of(
                 newName,
@@ -276,9 +276,7 @@ final class RestorePlan {
         (name, topic) -> {
           boolean isAlwaysCompacted =
               name.equals(TopicChoice.SCHEMAS) || name.endsWith("-changelog");
-          if (PartitionBackup.isCompacted(topic)
-              && !isAlwaysCompacted
-              && !overrides.containsKey("cleanup.policy")) {
+          if (topic.compacts() && !isAlwaysCompacted && !overrides.containsKey("cleanup.policy")) {
             report.line(
                 "Topic "
                     + name

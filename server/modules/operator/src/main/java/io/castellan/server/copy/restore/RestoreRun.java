@@ -1,4 +1,4 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
@@ -17,6 +17,8 @@ import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TargetTopics;
 import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.TopicMarks;
+import io.castellan.server.copy.backup.DefinitionsApi;
+import io.castellan.server.copy.backup.ZnodeCopier;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.CopyTail;
 import io.castellan.server.copy.core.Difference;
@@ -30,6 +32,8 @@ import io.castellan.server.copy.state.Inventory;
 import io.castellan.server.copy.state.InventoryComparison;
 import io.castellan.server.copy.state.StateReader;
 import io.castellan.server.copy.state.StateWriter;
+import io.castellan.server.copy.store.BackupDamageException;
+import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;

@@ -1,4 +1,4 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KafkaClientSecurityConfig;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** Opens the store that a command names. */
-final class StoreOptions {
-  static final String LOCATION = "DIRECTORY|s3://BUCKET/PREFIX";
+public final class StoreOptions {
+  public static final String LOCATION = "DIRECTORY|s3://BUCKET/PREFIX";
 
   private static final Pattern S3 = Pattern.compile("s3://([\\w.-]+)(?:/+(.*?))?/*");
 
@@ -38,11 +38,11 @@ final class StoreOptions {
 
   private final Function<StoreConfig, ObjectStore> s3;
 
-  StoreOptions(Function<StoreConfig, ObjectStore> s3) {
+  public StoreOptions(Function<StoreConfig, ObjectStore> s3) {
     this.s3 = s3;
   }
 
-  BackupStore open(String location, CopyContext context) {
+  public BackupStore open(String location, CopyContext context) {
     BackupCodec codec = keyFile == null ? BackupCodec.PLAIN : BackupCodec.encrypting(keyFile);
     Matcher url = S3.matcher(location);
     if (!url.matches()) {

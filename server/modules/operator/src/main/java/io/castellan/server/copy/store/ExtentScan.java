@@ -1,13 +1,13 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.copy.backup.BackupIndex.Extent;
-import io.castellan.server.copy.backup.BackupManifest.StoredLog;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.OffsetRange;
+import io.castellan.server.copy.store.BackupIndex.Extent;
+import io.castellan.server.copy.store.BackupManifest.StoredLog;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
@@ -26,17 +26,17 @@ import org.jspecify.annotations.Nullable;
  * Finds out how much of some logs a store has. It reads the indexes, and of the data only what is
  * not listed or has been found damaged before, so an object that was put back counts again.
  */
-final class ExtentScan {
+public final class ExtentScan {
   /** Offsets that cannot be restored. */
-  record Loss(PartitionId id, long from, long to, String cause) {
-    Difference difference() {
+  public record Loss(PartitionId id, long from, long to, String cause) {
+    public Difference difference() {
       return Kind.RECORDS.of(
           id.topic(), "%s lacks offsets %d to %d, because %s.".formatted(id, from, to - 1, cause));
     }
   }
 
   /** Sees the sound extents of the logs, each partition's in the order of their offsets. */
-  interface Visitor {
+  public interface Visitor {
     default boolean needsBatches(Extent extent) {
       return false;
     }
@@ -47,15 +47,15 @@ final class ExtentScan {
   }
 
   /** What the store has of one log. */
-  static final class Found {
-    final StoredLog log;
-    final List<Loss> losses = new ArrayList<>();
-    long size;
-    long records;
-    int indexes;
+  public static final class Found {
+    public final StoredLog log;
+    public final List<Loss> losses = new ArrayList<>();
+    public long size;
+    public long records;
+    public int indexes;
 
     /** Whether a failed run has left extents beyond its end, so that it cannot be continued. */
-    boolean hasStrays;
+    public boolean hasStrays;
 
     private long next;
     private String lastIndex = "";
@@ -75,12 +75,12 @@ final class ExtentScan {
   private final Set<String> damagedObjects = new TreeSet<>();
   private String indexDamage = "the manifest that listed them is missing";
 
-  ExtentScan(BackupStore store, List<String> indexes, Map<PartitionId, StoredLog> wanted)
+  public ExtentScan(BackupStore store, List<String> indexes, Map<PartitionId, StoredLog> wanted)
       throws IOException {
     this(store, store.trustedData(), indexes, wanted, (extent, range, batches) -> {});
   }
 
-  ExtentScan(
+  public ExtentScan(
       BackupStore store,
       Set<String> trusted,
       List<String> indexes,
@@ -176,15 +176,15 @@ final class ExtentScan {
     }
   }
 
-  Found found(PartitionId id) {
+  public Found found(PartitionId id) {
     return requireNonNull(logs.get(id));
   }
 
-  Set<String> damagedObjects() {
+  public Set<String> damagedObjects() {
     return damagedObjects;
   }
 
-  List<Loss> losses() {
+  public List<Loss> losses() {
     return logs.values().stream()
         .flatMap(found -> found.losses.stream())
         .sorted(Comparator.comparing(Loss::id))
@@ -192,7 +192,7 @@ final class ExtentScan {
   }
 
   /** Returns the indexes that have a part of the logs, or may have once they are put back. */
-  List<String> neededIndexes() {
+  public List<String> neededIndexes() {
     return List.copyOf(needed);
   }
 }

@@ -1,11 +1,11 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.list;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.server.copy.backup.BackupIndex.Extent;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
+import io.castellan.server.copy.store.BackupIndex.Extent;
+import io.castellan.server.copy.store.BackupManifest.Blob;
 import io.castellan.server.objectstore.DataKey;
 import io.castellan.server.objectstore.MissingObjectException;
 import io.castellan.server.objectstore.ObjectStore;
@@ -35,22 +35,22 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the objects of a location. Everything is checked as it is read. */
-final class BackupStore {
+public final class BackupStore {
   /** Small extents share an object of about this size, because a store charges for each request. */
-  static final int OBJECT_BYTES = 16 << 20;
+  public static final int OBJECT_BYTES = 16 << 20;
 
   private static final int MAX_METADATA_BYTES = 256 << 20;
   private static final int CACHED_EXTENTS = 100_000;
 
   /** One version of an index, with the key of its extents. */
-  record OpenIndex(String key, BackupIndex content, @Nullable DataKey dataKey) {
-    BackupKeys.Version version() {
+  public record OpenIndex(String key, BackupIndex content, @Nullable DataKey dataKey) {
+    public BackupKeys.Version version() {
       return requireNonNull(BackupKeys.versionOf(key));
     }
   }
 
   /** An extent's batches, or why they are lost. */
-  record Loaded(Extent extent, ByteBuf batches, @Nullable String damage) {}
+  public record Loaded(Extent extent, ByteBuf batches, @Nullable String damage) {}
 
   private final ObjectStore store;
   private final String prefix;
@@ -61,14 +61,14 @@ final class BackupStore {
   /** By id, the key of each index's highest version. */
   private @Nullable NavigableMap<String, String> indexKeys;
 
-  BackupStore(ObjectStore store, String prefix, BackupCodec codec) {
+  public BackupStore(ObjectStore store, String prefix, BackupCodec codec) {
     this.store = store;
     this.prefix = prefix;
     this.codec = codec;
   }
 
   /** Returns sorted keys. An object and its copy count as one. */
-  List<String> list(String directory) throws IOException {
+  public List<String> list(String directory) throws IOException {
     return own(store.list(prefix + directory))
         .map(key -> key.replace(BackupKeys.COPY, ""))
         .distinct()
@@ -81,7 +81,7 @@ final class BackupStore {
   }
 
   /** Returns the keys of the manifests, the newest first. */
-  List<String> manifests() throws IOException {
+  public List<String> manifests() throws IOException {
     return list(BackupKeys.MANIFESTS).stream().sorted(Comparator.reverseOrder()).toList();
   }
 
@@ -90,7 +90,7 @@ final class BackupStore {
   }
 
   /** Throws a {@link BackupDamageException} if both its copies are lost. */
-  BackupManifest manifest(String key) throws IOException {
+  public BackupManifest manifest(String key) throws IOException {
     BackupCodec.Opened opened = open(key);
     if (opened.format() != LegacyManifest.FORMAT) {
       return opened.as(BackupManifest.class);
@@ -102,7 +102,8 @@ final class BackupStore {
   }
 
   /** Returns null, and gives the cause, if the manifest is lost. */
-  @Nullable BackupManifest manifest(String key, Consumer<String> onDamage) throws IOException {
+  public @Nullable BackupManifest manifest(String key, Consumer<String> onDamage)
+      throws IOException {
     try {
       return manifest(key);
     } catch (BackupDamageException e) {
@@ -116,7 +117,7 @@ final class BackupStore {
     return indexKeys == null ? listIndexes() : indexKeys;
   }
 
-  NavigableMap<String, String> listIndexes() throws IOException {
+  public NavigableMap<String, String> listIndexes() throws IOException {
     NavigableMap<String, String> keys = new TreeMap<>();
     // In this order, because a prune writes the index before it deletes a manifest of format 1.
     for (String directory : List.of(BackupKeys.MANIFESTS, BackupKeys.INDEXES)) {
@@ -127,7 +128,7 @@ final class BackupStore {
   }
 
   /** Returns an index, also if a prune has repacked it since it was listed. */
-  OpenIndex index(String id) throws IOException {
+  public OpenIndex index(String id) throws IOException {
     try {
       return index(id, indexKeys());
     } catch (BackupDamageException e) {
@@ -136,7 +137,7 @@ final class BackupStore {
   }
 
   /** Returns the version that a listing has. */
-  OpenIndex index(String id, Map<String, String> listing) throws IOException {
+  public OpenIndex index(String id, Map<String, String> listing) throws IOException {
     String key = listing.get(id);
     if (key == null) {
       throw new BackupDamageException(missing(BackupKeys.INDEXES + id + ".*"));
@@ -163,11 +164,11 @@ final class BackupStore {
   }
 
   /** Returns whether a prune has replaced or deleted this version. */
-  boolean isOutdated(OpenIndex index) throws IOException {
+  public boolean isOutdated(OpenIndex index) throws IOException {
     return !index.key.equals(listIndexes().get(index.version().id()));
   }
 
-  BackupCodec.Opened open(String key) throws IOException {
+  public BackupCodec.Opened open(String key) throws IOException {
     byte[] stored;
     try {
       stored = checked(key, "");
@@ -194,7 +195,7 @@ final class BackupStore {
   }
 
   /** Checks both copies of a readable object. A kill can leave it without the second. */
-  void checkCopies(String key, Consumer<String> onDamage) throws IOException {
+  public void checkCopies(String key, Consumer<String> onDamage) throws IOException {
     for (String copy : List.of("", BackupKeys.COPY)) {
       try {
         checked(key, copy);
@@ -211,12 +212,12 @@ final class BackupStore {
     }
   }
 
-  static <T> T parse(byte[] json, Class<T> type) throws IOException {
+  public static <T> T parse(byte[] json, Class<T> type) throws IOException {
     return BackupCodec.reader(type).readValue(json);
   }
 
   /** Stores a manifest, an index or a marker, and returns its key. */
-  String putMetadata(String stem, Object value) throws IOException {
+  public String putMetadata(String stem, Object value) throws IOException {
     byte[] stored = codec.seal(value);
     if (stored.length > MAX_METADATA_BYTES) {
       throw new IOException(
@@ -234,7 +235,7 @@ final class BackupStore {
     return key.startsWith(BackupKeys.MANIFESTS) || key.startsWith(BackupKeys.INDEXES);
   }
 
-  Blob putAttachment(int number, ByteBuf content) throws IOException {
+  public Blob putAttachment(int number, ByteBuf content) throws IOException {
     String key = BackupKeys.newAttachment(number);
     byte[] stored = codec.seal(ByteBufUtil.getBytes(content));
     put(key, stored);
@@ -249,7 +250,7 @@ final class BackupStore {
     return codec.encrypt(ByteBufUtil.getBytes(batches));
   }
 
-  void delete(Collection<String> keys) throws IOException {
+  public void delete(Collection<String> keys) throws IOException {
     store.delete(
         keys.stream()
             .filter(BackupStore::hasCopy)
@@ -259,14 +260,14 @@ final class BackupStore {
   }
 
   /** Discards what killed commands have left of the uploads of these keys. */
-  void abortUploads(Predicate<String> keys) throws IOException {
+  public void abortUploads(Predicate<String> keys) throws IOException {
     for (String key : own(store.listUploads(prefix)).filter(keys).toList()) {
       store.abortUploads(prefix + key);
     }
   }
 
   /** Reads an attachment. */
-  ByteBuf read(Blob blob) throws IOException {
+  public ByteBuf read(Blob blob) throws IOException {
     byte[] stored = range(blob, blob);
     if (crc(stored, 0, stored.length) != blob.crc()) {
       throw new BackupDamageException(damaged(blob.key()));
@@ -278,7 +279,7 @@ final class BackupStore {
   }
 
   /** Reads ascending extents of one object, with one request unless it is truncated. */
-  List<Loaded> read(OpenIndex index, List<Extent> extents) throws IOException {
+  public List<Loaded> read(OpenIndex index, List<Extent> extents) throws IOException {
     Blob first = extents.get(0).blob();
     List<Loaded> loaded = new ArrayList<>();
     try {
@@ -335,7 +336,7 @@ final class BackupStore {
   }
 
   /** Makes later commands check an object. Returns false if this user cannot write the note. */
-  boolean noteDamage(String dataKey) {
+  public boolean noteDamage(String dataKey) {
     try {
       put(BackupKeys.DAMAGE + dataKey, dataKey.getBytes(UTF_8));
       return true;
@@ -345,14 +346,14 @@ final class BackupStore {
   }
 
   /** Returns the data objects that exist, and have never been found damaged. */
-  Set<String> trustedData() throws IOException {
+  public Set<String> trustedData() throws IOException {
     Set<String> keys = new HashSet<>(list(BackupKeys.DATA));
     list(BackupKeys.DAMAGE)
         .forEach(note -> keys.remove(note.substring(BackupKeys.DAMAGE.length())));
     return keys;
   }
 
-  static int crc(byte[] content, int position, int length) {
+  public static int crc(byte[] content, int position, int length) {
     CRC32C crc = new CRC32C();
     crc.update(content, position, length);
     return (int) crc.getValue();

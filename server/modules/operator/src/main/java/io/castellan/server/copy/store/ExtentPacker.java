@@ -1,8 +1,8 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.store;
 
-import io.castellan.server.copy.backup.BackupIndex.Extent;
-import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.copy.core.Chunk;
+import io.castellan.server.copy.store.BackupIndex.Extent;
+import io.castellan.server.copy.store.BackupManifest.Blob;
 import io.castellan.server.kafkaclient.PartitionId;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one version of an index: first its data objects, and then the index. */
-final class ExtentPacker implements AutoCloseable {
+public final class ExtentPacker implements AutoCloseable {
   private final BackupStore store;
   private final BackupKeys.Version version;
   private final int objectBytes;
@@ -21,14 +21,14 @@ final class ExtentPacker implements AutoCloseable {
   private String objectKey;
   private long size;
 
-  ExtentPacker(BackupStore store, BackupKeys.Version version, int objectBytes) {
+  public ExtentPacker(BackupStore store, BackupKeys.Version version, int objectBytes) {
     this.store = store;
     this.version = version;
     this.objectBytes = objectBytes;
     objectKey = version.dataKey(0);
   }
 
-  void add(PartitionId id, long generation, Chunk chunk) throws IOException {
+  public void add(PartitionId id, long generation, Chunk chunk) throws IOException {
     byte[] stored = store.encrypt(chunk.batches());
     if (object.size() + stored.length > objectBytes) {
       flush();
@@ -52,11 +52,11 @@ final class ExtentPacker implements AutoCloseable {
     size += stored.length;
   }
 
-  long size() {
+  public long size() {
     return size;
   }
 
-  int extents() {
+  public int extents() {
     return extents.size();
   }
 
@@ -70,7 +70,7 @@ final class ExtentPacker implements AutoCloseable {
   }
 
   /** Returns the index's id. */
-  String finish(BackupIndex.@Nullable Checkpoint checkpoint) throws IOException {
+  public String finish(BackupIndex.@Nullable Checkpoint checkpoint) throws IOException {
     flush();
     written.clear(); // The index may come to exist even if its upload fails.
     store.putMetadata(version.indexStem(), new BackupIndex(extents, checkpoint));

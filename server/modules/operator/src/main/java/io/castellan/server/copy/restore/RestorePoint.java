@@ -1,13 +1,16 @@
-package io.castellan.server.copy.backup;
+package io.castellan.server.copy.restore;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.server.copy.CopyReport;
-import io.castellan.server.copy.backup.BackupManifest.StoredTopic;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.store.BackupKeys;
+import io.castellan.server.copy.store.BackupManifest;
+import io.castellan.server.copy.store.BackupManifest.StoredTopic;
+import io.castellan.server.copy.store.BackupStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param isLatest whether the operator has asked for no earlier state than the location has
  * @param lost the damaged manifests that might have been a better choice
  */
-record RestorePoint(
+public record RestorePoint(
     String key,
     BackupManifest records,
     BackupManifest state,
@@ -33,7 +36,7 @@ record RestorePoint(
     List<Difference> lost) {
 
   /** Takes {@code --backup}, and {@code --until} or the largest value. */
-  static RestorePoint choose(
+  public static RestorePoint choose(
       BackupStore store, @Nullable Integer number, long untilMs, Predicate<String> chosen)
       throws IOException {
     List<String> keys = store.manifests();
@@ -142,7 +145,7 @@ record RestorePoint(
   }
 
   void print(CopyReport report) {
-    report.line(BackupInspector.describe(records));
+    report.line(records.summary());
     records.accepted().forEach(each -> report.line("  Accepted when it was taken: " + each));
     if (isBetweenBackups()) {
       report.line(
