@@ -1,7 +1,6 @@
 package io.castellan.server.copy;
 
 import static java.util.Objects.requireNonNull;
-import static org.junit.jupiter.api.Assertions.fail;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.copy.CopyCursor.State;
