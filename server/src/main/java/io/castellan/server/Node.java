@@ -4,7 +4,6 @@ import io.castellan.server.amqpnode.AmqpNode;
 import io.castellan.server.amqpnode.KafkaExposure;
 import io.castellan.server.balance.AutoBalancer;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.PortOffset;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
@@ -193,10 +192,7 @@ public final class Node implements AutoCloseable {
   /** The application's own {@code RABBITMQ_*} variables are about another server. */
   static Node startEmbedded(ServerConfig config) throws Exception {
     NodeHealth health = new NodeHealth();
-    return new Node(
-            prepared(config.withBrokersAmqp(Map.of(), PortOffset.NONE, false), health, false),
-            health,
-            false)
+    return new Node(prepared(config.withBrokersAmqp(Map.of(), false), health, false), health, false)
         .startOrClose();
   }
 

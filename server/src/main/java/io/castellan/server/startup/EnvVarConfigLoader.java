@@ -7,7 +7,6 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KeyReport;
-import io.castellan.server.config.PortOffset;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.env.OriginTrackedProperties;
@@ -104,7 +103,7 @@ public final class EnvVarConfigLoader {
       servers = servers.withKafka(ServerPropertiesParser.of(brokerKeys.values()), environment);
       addWarnings(warnings, servers.kafkaReport());
     }
-    servers = servers.withBrokersAmqp(environment, PortOffset.NONE, true);
+    servers = servers.withBrokersAmqp(environment, true);
     warnings.addAll(servers.warnings());
     warnings.addAll(ConfigChecker.check(servers));
     return servers.withWarnings(warnings);

@@ -136,7 +136,11 @@ public record ServerConfig(
    *     belong to a RabbitMQ on the same machine
    * @throws ConfigException naming the file, line and key
    */
-  public ServerConfig withBrokersAmqp(
+  public ServerConfig withBrokersAmqp(Map<String, String> environment, boolean readsEtc) {
+    return withBrokersAmqp(environment, PortOffset.NONE, readsEtc);
+  }
+
+  private ServerConfig withBrokersAmqp(
       Map<String, String> environment, PortOffset offset, boolean readsEtc) {
     if (broker == null || !broker.settings().getBoolean(AMQP_ENABLE)) {
       return this;
