@@ -200,8 +200,12 @@ final class ClusterModel {
     }
 
     void add(Host host) {
+      add(host, origins.contains(host) ? home(host) : emptiestDisk(host));
+    }
+
+    private void add(Host host, @Nullable PlannedDisk disk) {
       hosts.add(host);
-      disks.add(origins.contains(host) ? home(host) : emptiestDisk(host));
+      disks.add(disk);
       host.items.add(this);
       account(host, 1);
     }
@@ -211,6 +215,20 @@ final class ClusterModel {
       disks.remove(hosts.indexOf(host));
       hosts.remove(host);
       host.items.remove(this);
+    }
+
+    /** Returns an action that puts the replicas back where they are now. */
+    Runnable checkpoint() {
+      List<Host> oldHosts = List.copyOf(hosts);
+      List<@Nullable PlannedDisk> oldDisks = new ArrayList<>(disks);
+      return () -> {
+        if (!hosts.equals(oldHosts) || !disks.equals(oldDisks)) {
+          List.copyOf(hosts).forEach(this::remove);
+          for (int i = 0; i < oldHosts.size(); i++) {
+            add(oldHosts.get(i), oldDisks.get(i));
+          }
+        }
+      };
     }
 
     void relocate(Host host, PlannedDisk target) {

@@ -41,9 +41,11 @@ public final class ReassignmentPlanner {
   public static List<Move> balance(ClusterLoad cluster, Set<Integer> drained, PlanLimits limits) {
     ReassignmentPlanner planner =
         new ReassignmentPlanner(cluster.sparingFailedDisks(drained), drained, limits);
+    PlanTrimmer trimmer = new PlanTrimmer(planner.model);
     planner.replaceDrained();
     planner.model.items.forEach(planner::spreadOverRacks);
     planner.balanceReplicas(planner.model.open, false);
+    trimmer.trim(() -> planner.balanceReplicas(planner.model.open, false));
     return planner.balanceLeaders(true);
   }
 

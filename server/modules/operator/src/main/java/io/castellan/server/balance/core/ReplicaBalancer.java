@@ -25,7 +25,8 @@ import java.util.stream.IntStream;
  * a broker that is out of tolerance, and if no other step is as cheap.
  *
  * <p>Only a broker that is out of tolerance starts a search, but the search then brings it well
- * inside. So a little drift after a plan does not cause another plan.
+ * inside. So a little drift after a plan does not cause another plan. For traffic and counts, only
+ * bargains are worth that margin.
  */
 final class ReplicaBalancer {
   /** The fraction of the tolerance at which a search ends. */
@@ -131,7 +132,7 @@ final class ReplicaBalancer {
     double most = d == REPLICAS ? TopicSpread.SLIGHT : Double.POSITIVE_INFINITY;
     double skew = urgent ? most : 0;
     return (d != DISK && attempt(skew, () -> step(host, nearest, d, BARGAIN)))
-        || attempt(skew, plain)
+        || ((d == DISK || urgent) && attempt(skew, plain))
         || (d != DISK && urgent && attempt(skew, traded));
   }
 

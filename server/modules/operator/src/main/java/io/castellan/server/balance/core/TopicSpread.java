@@ -38,6 +38,11 @@ final class TopicSpread {
     return skew(host, 0) > 0;
   }
 
+  /** Returns whether a host is more than one replica out of tolerance. */
+  boolean isFarOff(Host host) {
+    return skew(host, 0) > 1;
+  }
+
   /** Returns by how much moving some replicas would raise the topic's skew. */
   double skewChange(Host source, Host target, int count) {
     return skew(source, -count) - skew(source, 0) + skew(target, count) - skew(target, 0);

@@ -121,7 +121,7 @@ class PlannerPropertiesTest {
           double cost = grown.bytesToCopy(balance(grown)) / leastBytes(grown);
           costs.add(cost);
           // The least cost ignores traffic and topics, which may take swaps of large partitions.
-          assertAtMost(isCoarse(grown) ? 1.75 : 1.5, cost, "the cost");
+          assertAtMost(isCoarse(grown) ? 1.3 : 1.2, cost, "the cost");
         });
     assertAtMost(
         1.15, costs.stream().mapToDouble(cost -> cost).average().orElseThrow(), "the mean cost");
@@ -332,6 +332,48 @@ class PlannerPropertiesTest {
               new ClusterLoad(cluster.brokers().tailMap(1), cluster.after(moves).partitions());
           assertAtMost(2.5, topicSkew(rest, 3), "the replicas' skew after the drain");
           assertAtMost(1.9, topicSkew(rest, 1), "the leaders' skew after the drain");
+        });
+  }
+
+  @Test
+  void brokerOfARackIsReplacedAfterItsDrain() {
+    forSeeds(
+        10,
+        random -> {
+          ClusterLoad cluster = balanced(fill(brokers(6, 3), random, 150, 3));
+          cluster =
+              cluster.after(ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT));
+          ClusterLoad after =
+              balanced(new ClusterLoad(brokers(7, 3).brokers().tailMap(1), cluster.partitions()));
+          assertAtMost(0.05, imbalance(after, Share::bytes), "disk");
+          assertAtMost(2.5, topicSkew(after, 3), "the replicas' skew");
+          assertAtMost(1, topicSkew(after, 1), "the leaders' skew");
+          assertEquals(List.of(), balance(after));
+        });
+  }
+
+  @Test
+  void smallNewBrokerEndsAsFullAsTheLargeOnesWithTopicsOfOnePartition() {
+    forSeeds(
+        10,
+        random -> {
+          ClusterLoad cluster = brokers(4, 0);
+          int factor = random.nextInt(1, 4);
+          for (int i = 0; i < 300; i++) {
+            put(
+                cluster,
+                "t" + i,
+                0,
+                List.of(i % 3, (i + 1) % 3, (i + 2) % 3).subList(0, factor),
+                random.nextLong(2 * GIB),
+                0);
+          }
+          for (int id = 0; id < 4; id++) {
+            setCapacity(cluster, id, (id == 3 ? 100 : 800) * GIB);
+          }
+          ClusterLoad after = balanced(cluster);
+          assertEquals(1, 8.0 * used(after, 3) / used(after, 0), 0.1);
+          assertEquals(List.of(), balance(after));
         });
   }
 
