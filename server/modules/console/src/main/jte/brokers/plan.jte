@@ -70,7 +70,7 @@
   <section class="card">
     <div class="table-scroll" tabindex="0">
       <table>
-        <thead><tr><th scope="col">Disk</th><th scope="col" class="numeric">Size</th><th scope="col">Logs, now → planned</th><th scope="col">Full, with other files</th></tr></thead>
+        <thead><tr><th scope="col">Disk</th><th scope="col" class="numeric">Size</th><th scope="col">Logs, now → planned</th><th scope="col">Full</th></tr></thead>
         <tbody>
         @for(var disk : model.disks())
           <tr>

@@ -64,13 +64,16 @@ class KraftRebalanceTest {
       assertEquals(Set.of(), leftovers(admin));
 
       expect(cluster, "drain 3 --check", 1, "Broker 3 still has");
-      expect(cluster, "drain 3 --execute", 0, "kafka-configs.sh before 4.0");
-      expect(cluster, "drain 3 --check", 0, "can be switched off");
+      expect(cluster, "drain 3 --execute", 0, "can be switched off");
       Await.until(
           "the data on two brokers",
           Duration.ofSeconds(30),
           () -> diskUse(admin).getMin() == 0 && diskUse(admin).getSum() == total);
-      assertEquals(Set.of("castellan.balance.v1.drained.broker.3=null"), leftovers(admin));
+      assertEquals(
+          Set.of("3: castellan.balance.v1.drained.broker.3"),
+          leftovers(admin),
+          "kafka-configs.sh before 4.0 cannot alter a config that has a hidden value, so only the drained broker's may have one");
+      expect(cluster, "rebalance", 0, "Broker 3 was drained");
       expect(cluster, "drain 3 --cancel", 0, "may get replicas again");
       assertEquals(Set.of(), leftovers(admin));
     }
@@ -118,13 +121,15 @@ class KraftRebalanceTest {
         new ArrayList<>(List.of(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC)));
     Stream.of("", "1", "2", "3")
         .forEach(id -> resources.add(new ConfigResource(ConfigResource.Type.BROKER, id)));
-    return admin.describeConfigs(resources).all().get().values().stream()
-        .flatMap(config -> config.entries().stream())
-        .filter(
-            entry ->
-                entry.source().name().startsWith("DYNAMIC")
-                    && entry.name().matches(".*(throttled|castellan).*"))
-        .map(entry -> entry.name() + "=" + entry.value())
+    return admin.describeConfigs(resources).all().get().entrySet().stream()
+        .flatMap(
+            config ->
+                config.getValue().entries().stream()
+                    .filter(
+                        entry ->
+                            entry.source().name().startsWith("DYNAMIC")
+                                && entry.name().matches(".*(throttled|castellan).*"))
+                    .map(entry -> config.getKey().name() + ": " + entry.name()))
         .collect(Collectors.toSet());
   }
 }

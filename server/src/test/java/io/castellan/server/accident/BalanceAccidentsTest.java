@@ -420,24 +420,25 @@ class BalanceAccidentsTest {
   }
 
   @Test
-  void oldMarkIsKeptOnlyWhileABrokerNeedsIt() throws Exception {
+  void drainedMarkHasTheFormThatTheBrokersNeed() throws Exception {
     BalanceSite cluster = closer.add(new BalanceSite(root, true, 1));
     cluster.fill(1);
     cluster.start(cluster.spares);
-    // Release 0.4 has no documentation for the keys.
+    ClusterClient apache = withOtherBroker(cluster, true);
+    new BalanceRun(apache, plan(apache, BalanceGoal.drain(List.of(4))), 1024, 60_000, notice -> {})
+        .finish();
+    var defaults = new ConfigResource(ConfigResource.Type.BROKER, "");
+    assertFalse(
+        cluster
+            .admin
+            .describeConfigs(List.of(defaults))
+            .all()
+            .get()
+            .toString()
+            .contains("castellan"));
+    Await.strictly(() -> cluster.brokers.get(0).broker().logCluster().registration(4).cordoned());
 
-    ClusterClient upgrading =
-        client(
-            cluster,
-            (broker, call) ->
-                broker == 2
-                    ? call.map(
-                        result ->
-                            result instanceof DescribedConfig config
-                                    && config.target().equals(ConfigTarget.ALL_BROKERS)
-                                ? undocumented(config)
-                                : result)
-                    : call);
+    ClusterClient upgrading = withOtherBroker(cluster, false);
     BalanceRun run =
         new BalanceRun(
             upgrading, plan(upgrading, BalanceGoal.drain(List.of(4))), 1024, 60_000, notice -> {});
@@ -458,11 +459,31 @@ class BalanceAccidentsTest {
     Await.strictly(() -> !spare.isEmptied() && !spare.registration(4).cordoned());
   }
 
-  private static DescribedConfig undocumented(DescribedConfig config) {
+  /**
+   * Broker 2 has no documentation for the keys, like 0.4, and may hide their values, like Apache.
+   */
+  private ClusterClient withOtherBroker(BalanceSite cluster, boolean hides) {
+    return client(
+        cluster,
+        (broker, call) ->
+            broker == 2
+                ? call.map(
+                    result ->
+                        result instanceof DescribedConfig config
+                                && config.target().equals(ConfigTarget.ALL_BROKERS)
+                            ? undocumented(config, hides)
+                            : result)
+                : call);
+  }
+
+  private static DescribedConfig undocumented(DescribedConfig config, boolean hides) {
     return new DescribedConfig(
         config.target(),
         config.entries().stream()
-            .map(e -> new DescribedConfig.Entry(e.name(), e.value(), e.source(), false, false, ""))
+            .map(
+                e ->
+                    new DescribedConfig.Entry(
+                        e.name(), hides ? null : e.value(), e.source(), hides, hides, ""))
             .toList(),
         config.error());
   }

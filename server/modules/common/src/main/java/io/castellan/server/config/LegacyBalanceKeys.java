@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Translates between the {@link BalanceKeys} and the encodings of release 0.4, which no other class
- * knows. They are always read, and written only while a broker runs 0.4.
+ * knows. They are always read, and written only where today's keys cannot serve.
  */
 public final class LegacyBalanceKeys {
   /** The owner that a run of 0.4 gets. It loses against any other of the same epoch. */

@@ -11,7 +11,6 @@ import io.castellan.server.balance.core.MoveTracker;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.ReassignmentPlanner;
 import io.castellan.server.balance.core.TimeLeft;
-import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -146,14 +145,6 @@ public final class BalanceRun {
           () -> {
             new DrainCheck(client, new LoadSnapshot(client), plan.goal().brokers())
                 .canSwitchOff(outcome::add);
-            if (new ConfigAdmin(client)
-                .describedByEach(BalanceKeys.DRAINED)
-                .anyMatch(mark -> mark.value() == null)) {
-              outcome.add(
-                  "Run "
-                      + plan.goal().command()
-                      + " --cancel once it is off. Until then, kafka-configs.sh before 4.0 cannot alter the default config through Apache's brokers.");
-            }
             return true;
           });
     }
@@ -236,7 +227,6 @@ public final class BalanceRun {
     boolean yields = !others(snapshot).isEmpty();
     List<Move> batch = List.of();
     if (obstacle == null && !yields && !moves.isUnsettled()) {
-
       batch = scheduler.next(moves.pending());
       if (batch.isEmpty() && moves.active().isEmpty() && !moves.open().isEmpty()) {
         obstacle = scheduler.obstacle(moves.pending().get(0));

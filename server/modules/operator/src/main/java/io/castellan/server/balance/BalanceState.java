@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -67,17 +68,43 @@ public final class BalanceState {
 
   private final Set<String> keys;
 
+  private final Supplier<Map<Integer, Boolean>> ownMarksReader;
+  private @Nullable Map<Integer, Boolean> ownMarks;
+
   BalanceState(Set<String> keys) {
+    this(keys, Map::of);
+    ownMarks = Map.of();
+  }
+
+  private BalanceState(Set<String> keys, Supplier<Map<Integer, Boolean>> ownMarksReader) {
     this.keys = keys;
+    this.ownMarksReader = ownMarksReader;
   }
 
   public static BalanceState fetch(ClusterClient client) {
-    return new BalanceState(new ConfigAdmin(client).defaultKeys());
+    ConfigAdmin configs = new ConfigAdmin(client);
+    return new BalanceState(configs.defaultKeys(), configs::ownMarks);
   }
 
-  /** Returns the brokers that get no replicas, because a drain has emptied them. */
+  /**
+   * Returns the brokers that get no replicas, because a drain has emptied them. The first call asks
+   * every broker.
+   */
   public Set<Integer> drained() {
-    return BalanceKeys.drained(keys);
+    Set<Integer> ids = new TreeSet<>(BalanceKeys.drained(keys));
+    ownMarks().keySet().stream().filter(this::hasOwnMark).forEach(ids::add);
+    return ids;
+  }
+
+  private Map<Integer, Boolean> ownMarks() {
+    if (ownMarks == null) {
+      ownMarks = ownMarksReader.get();
+    }
+    return ownMarks;
+  }
+
+  private boolean hasOwnMark(int broker) {
+    return ownMarks().getOrDefault(broker, false);
   }
 
   /** Returns the goal of the run that is in progress or was interrupted, if there is one. */
@@ -149,12 +176,12 @@ public final class BalanceState {
       throw new PlanException(
           "The broker that was asked has outdated metadata, as when its disk is full. Connect to another one.");
     }
-    boolean legacy = hasLegacyBroker(configs);
-    Map<String, String> changes = fetch(client).marks(Set.of(), legacy);
-    if (legacy) {
-      changes.putAll(LegacyBalanceKeys.run(next.epoch, next.kind(), goal.brokers(), cancels));
+    Readers readers = Readers.of(configs);
+    if (readers.legacy) {
+      configs.alterDefaults(
+          LegacyBalanceKeys.run(next.epoch, next.kind(), goal.brokers(), cancels));
     }
-    configs.alterDefaults(changes);
+    fetch(client).mark(configs, Set.of(), readers);
     return next;
   }
 
@@ -170,26 +197,51 @@ public final class BalanceState {
   /** Marks brokers as drained. Only a run may call this. */
   void markDrained(ClusterClient client, Set<Integer> brokers) {
     ConfigAdmin configs = new ConfigAdmin(client);
-    configs.alterDefaults(marks(brokers, hasLegacyBroker(configs)));
+    mark(configs, brokers, Readers.of(configs));
   }
 
   void unmarkDrained(ClusterClient client, Set<Integer> brokers) {
-    new ConfigAdmin(client).alterDefaults(deletingMarks(brokers));
+    ConfigAdmin configs = new ConfigAdmin(client);
+    configs.alterDefaults(deletingMarks(brokers));
+    deleteOwnMarks(configs, brokers);
   }
 
-  /** Returns the changes that mark further brokers, and bring all marks into the needed forms. */
-  private Map<String, String> marks(Set<Integer> further, boolean legacy) {
-    Set<Integer> brokers = new TreeSet<>(drained());
+  /**
+   * Marks further brokers, and brings all marks into the forms that the running brokers need.
+   *
+   * <p>A mark can stay for ever, and kafka-configs.sh before 4.0 refuses to alter a config that has
+   * a hidden value. So where values are hidden, the mark goes into the drained broker's own config.
+   * Only a running broker's can be written, which leaves the form of 0.4 for one that is down.
+   */
+  private void mark(ConfigAdmin configs, Set<Integer> further, Readers readers) {
+    Set<Integer> brokers = drained();
     brokers.addAll(further);
     Map<String, String> changes = deletingMarks(brokers);
     for (int id : brokers) {
-      changes.put(BalanceKeys.DRAINED + id, BalanceKeys.VALUE);
-      changes.putAll(legacy ? LegacyBalanceKeys.drained(id) : Map.of());
+      Map<String, String> mark = Map.of(BalanceKeys.DRAINED + id, BalanceKeys.VALUE);
+      boolean running = ownMarks().containsKey(id);
+      if (!readers.hideValues) {
+        changes.putAll(mark);
+      } else if (running && !hasOwnMark(id)) {
+        configs.alter(id, mark);
+      }
+      if (readers.legacy || (readers.hideValues && !running)) {
+        changes.putAll(LegacyBalanceKeys.drained(id));
+      }
     }
     changes
         .entrySet()
         .removeIf(change -> !change.getValue().isEmpty() && keys.contains(change.getKey()));
-    return changes;
+    configs.alterDefaults(changes);
+    if (!readers.hideValues) {
+      deleteOwnMarks(configs, brokers);
+    }
+  }
+
+  private void deleteOwnMarks(ConfigAdmin configs, Set<Integer> brokers) {
+    brokers.stream()
+        .filter(this::hasOwnMark)
+        .forEach(id -> configs.alter(id, Map.of(BalanceKeys.DRAINED + id, "")));
   }
 
   private Map<String, String> deletingMarks(Set<Integer> brokers) {
@@ -202,9 +254,20 @@ public final class BalanceState {
     return changes;
   }
 
-  private static boolean hasLegacyBroker(ConfigAdmin configs) {
-    return configs
-        .describedByEach(BalanceKeys.RUN)
-        .anyMatch(entry -> LegacyBalanceKeys.isNeededBy(entry.value(), entry.documentation()));
+  /**
+   * What the running brokers are, judged by how they describe the key of the present run.
+   *
+   * @param legacy whether one runs release 0.4
+   * @param hideValues whether one hides the values of unknown keys, as Apache Kafka does
+   */
+  private record Readers(boolean legacy, boolean hideValues) {
+    static Readers of(ConfigAdmin configs) {
+      var entries = configs.describedByEach(BalanceKeys.RUN).toList();
+      return new Readers(
+          entries.stream()
+              .anyMatch(
+                  entry -> LegacyBalanceKeys.isNeededBy(entry.value(), entry.documentation())),
+          entries.stream().anyMatch(entry -> entry.value() == null));
+    }
   }
 }

@@ -28,6 +28,9 @@ final class BrokerDisks {
 
   private static final double MAX_DRIFT = 0.002;
 
+  /** The same for different brokers' looks, as a fraction of the volume. */
+  private static final double MAX_BROKER_DRIFT = 0.01;
+
   private record Log(long bytes, String path) {}
 
   private final Map<PartitionId, Log> logs = new HashMap<>();
@@ -74,22 +77,30 @@ final class BrokerDisks {
    * @param movable the partitions that the planner knows
    * @param assigned those of them that this broker should have. Its logs of the others are foreign
    *     files.
+   * @param oneVolume the result of {@link #areOneVolume} for the cluster
    */
   ClusterLoad.Broker describe(
-      int id, @Nullable String rack, Set<PartitionId> movable, Predicate<PartitionId> assigned) {
+      int id,
+      @Nullable String rack,
+      Set<PartitionId> movable,
+      Predicate<PartitionId> assigned,
+      boolean oneVolume) {
     if (online.isEmpty() && offline.isEmpty()) {
       return new ClusterLoad.Broker(id, rack, true, 0, ClusterLoad.UNLIMITED);
     }
     List<Disk> disks = new ArrayList<>();
-    for (List<Result> alike : groupBySpace()) {
+    boolean onlyVolume = oneVolume && !online.isEmpty();
+    for (List<Result> alike : onlyVolume ? List.of(online) : groupBySpace()) {
       boolean mayBeShared = mayBeShared(alike);
       for (List<Result> volume :
-          mayBeShared && !mayBeSeparate(alike)
+          onlyVolume || (mayBeShared && !mayBeSeparate(alike))
               ? List.of(alike)
               : alike.stream().map(List::of).toList()) {
         Result first = volume.get(0);
         long other = bytes(volume, log -> !movable.contains(log));
         long own = bytes(volume, log -> movable.contains(log) && assigned.test(log));
+        Disk.Sharing sharing =
+            mayBeShared && volume.size() < alike.size() ? Disk.Sharing.UNKNOWN : Disk.Sharing.NONE;
         disks.add(
             new Disk(
                 volume.stream().map(Result::logDir).toList(),
@@ -97,11 +108,25 @@ final class BrokerDisks {
                 hasSize(first) ? first.totalBytes() : ClusterLoad.UNLIMITED,
                 hasSize(first) ? usedBytes(first) - own - other : 0,
                 other,
-                mayBeShared && volume.size() < alike.size()));
+                onlyVolume ? Disk.Sharing.ALL : sharing));
       }
     }
     disks.sort(Comparator.comparing(Disk::name));
     return new ClusterLoad.Broker(id, rack, disks.stream().anyMatch(Disk::isOpen), disks, offline);
+  }
+
+  /**
+   * Returns whether all directories report the same space, which holds all logs and other files
+   * too.
+   */
+  static boolean areOneVolume(Collection<BrokerDisks> brokers) {
+    List<Result> all = brokers.stream().flatMap(broker -> broker.online.stream()).toList();
+    long total = all.isEmpty() ? 0 : all.get(0).totalBytes();
+    var used = all.stream().mapToLong(BrokerDisks::usedBytes).summaryStatistics();
+    return total > 0
+        && all.stream().allMatch(each -> hasSize(each) && each.totalBytes() == total)
+        && used.getMax() - used.getMin() <= MAX_BROKER_DRIFT * total
+        && used.getMin() - bytes(all, log -> true) > OVERHEAD * total;
   }
 
   /** The response names no volumes, but directories on the same one report the same space. */

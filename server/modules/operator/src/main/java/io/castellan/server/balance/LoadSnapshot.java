@@ -65,6 +65,7 @@ public final class LoadSnapshot {
       }
     }
     ongoing.keySet().removeIf(id -> LogCluster.isPrivate(id.topic()));
+    boolean oneVolume = BrokerDisks.areOneVolume(disks.values());
     for (var broker : metadata.brokers()) {
       load.brokers()
           .put(
@@ -75,7 +76,8 @@ public final class LoadSnapshot {
                       broker.nodeId(),
                       broker.rack(),
                       load.partitions().keySet(),
-                      id -> isAssigned(broker.nodeId(), id)));
+                      id -> isAssigned(broker.nodeId(), id),
+                      oneVolume));
     }
   }
 

@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.message.DescribeLogDirs.Response;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -13,6 +14,24 @@ class BrokerDisksTest {
   private static Response.Result directory(String name, long logs, long total, long free) {
     var topic = new Response.Topic(name, List.of(new Response.Partition(0, logs, 0, false)));
     return new Response.Result((short) 0, name, List.of(topic), total, free, false);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "30, 100, 0, 102, true",
+    "0, 600, 0, 600, true",
+    "400, 550, 400, 550, false",
+    "0, 950, 0, 950, false",
+    "30, 100, 0, 130, false"
+  })
+  void brokersOnOneVolumeAreRecognized(
+      long logsA, long freeA, long logsB, long freeB, boolean expected) {
+    assertEquals(
+        expected,
+        BrokerDisks.areOneVolume(
+            Stream.of(directory("a", logsA, 1000, freeA), directory("b", logsB, 1000, freeB))
+                .map(each -> new BrokerDisks(new Response(0, (short) 0, List.of(each))))
+                .toList()));
   }
 
   /** Each expected disk has its foreign bytes, and a question mark if it may be shared. */
@@ -38,7 +57,7 @@ class BrokerDisksTest {
     assertEquals(
         expected,
         new BrokerDisks(response)
-            .describe(1, null, Set.of(), id -> true).disks().stream()
+            .describe(1, null, Set.of(), id -> true, false).disks().stream()
                 .map(
                     disk ->
                         disk.name() + "=" + disk.foreignBytes() + (disk.mayBeShared() ? "?" : ""))

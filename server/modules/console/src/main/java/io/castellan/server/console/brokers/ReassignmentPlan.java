@@ -106,9 +106,7 @@ public record ReassignmentPlan(
   /** The log directory that a broker's replica goes to. */
   public record TargetDirectory(int broker, String path) {}
 
-  /**
-   * The logs on a disk before and after the reassignment, and how full it is with all its files.
-   */
+  /** The logs on a disk before and after the reassignment, and how full it is. */
   public record DiskLoad(
       int broker,
       List<String> directories,

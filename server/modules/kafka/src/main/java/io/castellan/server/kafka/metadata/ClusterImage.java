@@ -165,7 +165,8 @@ public final class ClusterImage {
 
   /** Returns the brokers that {@code castellan drain} has emptied. */
   public Set<Integer> drainedBrokers() {
-    return BalanceKeys.drained(config(ConfigEntity.ALL_BROKERS).keySet());
+    return BalanceKeys.drained(
+        brokerConfigs.values().stream().flatMap(config -> config.keySet().stream()).toList());
   }
 
   /** Returns the configs of all users that have one, by user name. */

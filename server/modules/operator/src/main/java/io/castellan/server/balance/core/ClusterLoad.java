@@ -35,7 +35,7 @@ public record ClusterLoad(
           id,
           rack,
           open,
-          List.of(new Disk(List.of(""), List.of(""), totalBytes, 0, otherBytes, false)),
+          List.of(new Disk(List.of(""), List.of(""), totalBytes, 0, otherBytes, Disk.Sharing.NONE)),
           List.of());
     }
 

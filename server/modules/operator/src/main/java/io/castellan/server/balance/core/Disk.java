@@ -10,7 +10,6 @@ import java.util.List;
  * @param foreignBytes what is neither free nor a log: other files, reserved blocks, and deleted
  *     logs whose files remain
  * @param otherBytes the size of its logs that are not among the partitions, such as AMQP's
- * @param mayBeShared whether it is too empty to tell from another disk of the broker
  */
 public record Disk(
     List<String> paths,
@@ -18,15 +17,32 @@ public record Disk(
     long totalBytes,
     long foreignBytes,
     long otherBytes,
-    boolean mayBeShared) {
-  /**
-   * Logs may always have this much of what other files leave, or a crowded laptop could move
-   * nothing.
-   */
+    Sharing sharing) {
+  /** Which other disks are the same volume. */
+  public enum Sharing {
+    NONE,
+    /** It is too empty to tell from another disk of the broker. */
+    UNKNOWN,
+    /**
+     * All of the cluster's, as on a laptop. No plan can avoid or relieve that volume, so the limit
+     * applies to the space that its other files leave.
+     */
+    ALL
+  }
+
+  /** Logs may always have this much of what other files leave, so that small ones can move. */
   private static final double MIN_BUDGET = 0.02;
 
   public boolean isOpen() {
     return !openPaths.isEmpty();
+  }
+
+  public boolean mayBeShared() {
+    return sharing == Sharing.UNKNOWN;
+  }
+
+  boolean isOnlyVolume() {
+    return sharing == Sharing.ALL;
   }
 
   public boolean hasSize() {
@@ -35,14 +51,18 @@ public record Disk(
 
   /** Returns the size of the logs at which the disk reaches a limit. */
   public long budgetBytes(double maxUse) {
+    double ofTheRest = maxUse * (totalBytes - foreignBytes);
     return (long)
-        Math.max(
-            maxUse * totalBytes - foreignBytes, MIN_BUDGET * maxUse * (totalBytes - foreignBytes));
+        (isOnlyVolume()
+            ? ofTheRest
+            : Math.max(maxUse * totalBytes - foreignBytes, MIN_BUDGET * ofTheRest));
   }
 
   /** Returns how full the disk is with logs of this size, from 0 to 1. */
   public double use(long logBytes) {
-    return (double) (foreignBytes + logBytes) / totalBytes;
+    return isOnlyVolume()
+        ? (double) logBytes / Math.max(1, totalBytes - foreignBytes)
+        : (double) (foreignBytes + logBytes) / totalBytes;
   }
 
   public String name() {

@@ -35,6 +35,7 @@ public record DiskChange(int broker, Disk disk, long bytesBefore, long bytesAfte
     ClusterLoad.Broker live = now.brokers().get(broker);
     Disk current = live == null ? null : live.disk(disk.paths().get(0));
     return current != null
+        && !disk.isOnlyVolume()
         && Math.min(movedBytes, current.foreignBytes() - disk.foreignBytes())
             > NOTICEABLE * disk.budgetBytes(maxUse);
   }

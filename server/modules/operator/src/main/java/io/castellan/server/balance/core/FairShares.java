@@ -56,9 +56,16 @@ final class FairShares {
                 disk.disk.isOpen() ? Double.MAX_VALUE : (double) disk.bytes));
   }
 
-  /** A broker that reports no sizes counts as an average one. */
+  /**
+   * A broker that reports no sizes, or shares its volume with all others, counts as an average one.
+   */
   private static void weighByCapacity(List<Host> hosts, double meanBytes) {
-    List<Host> known = hosts.stream().filter(Host::hasSizes).toList();
+    List<Host> known =
+        hosts.stream()
+            .filter(
+                host ->
+                    host.hasSizes() && host.broker.disks().stream().noneMatch(Disk::isOnlyVolume))
+            .toList();
     double mean =
         known.stream().mapToDouble(host -> sum(host, PlannedDisk::capacity)).average().orElse(1);
     hosts.forEach(host -> host.share = mean);

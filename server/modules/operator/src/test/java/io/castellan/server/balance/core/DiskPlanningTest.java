@@ -38,7 +38,8 @@ class DiskPlanningTest {
   private final ClusterLoad small = brokers(0, 0);
 
   private static Disk disk(String path, long total, long foreign, boolean open) {
-    return new Disk(List.of(path), open ? List.of(path) : List.of(), total, foreign, 0, false);
+    return new Disk(
+        List.of(path), open ? List.of(path) : List.of(), total, foreign, 0, Disk.Sharing.NONE);
   }
 
   private static Disk disk(String path) {
@@ -247,6 +248,21 @@ class DiskPlanningTest {
   }
 
   @Test
+  void brokersOnOneCrowdedVolumeGetEqualShares() {
+    for (int id = 0; id < 3; id++) {
+      long foreign = (id == 0 ? 920 : 950) * GIB;
+      addBroker(
+          id, new Disk(List.of("/a"), List.of("/a"), 1000 * GIB, foreign, 0, Disk.Sharing.ALL));
+    }
+    addTopic("t", 30, 1, 0, "/a");
+    assertEquals(
+        0, RandomClusters.imbalance(small.after(balance(small)), ClusterLoad.Share::bytes));
+    assertEquals(
+        List.of(0, 30, 30),
+        percentAfter(ReassignmentPlanner.drain(small, Set.of(0), PlanLimits.DEFAULT)));
+  }
+
+  @Test
   void brokerWithAnOfflineDirectoryIsLeftOutButCanBeDrained() {
     small.brokers().put(0, new Broker(0, null, true, List.of(disk("/a")), List.of("/b")));
     addBroker(1, disk("/a"));
@@ -277,7 +293,9 @@ class DiskPlanningTest {
     addBroker(
         1,
         Stream.of("/a", "/b")
-            .map(path -> new Disk(List.of(path), List.of(path), 100 * GIB, 0, 0, true))
+            .map(
+                path ->
+                    new Disk(List.of(path), List.of(path), 100 * GIB, 0, 0, Disk.Sharing.UNKNOWN))
             .toArray(Disk[]::new));
     addTopic("t", 2, 45, 0, "/a");
     List<Move> moves = ReassignmentPlanner.drain(small, Set.of(0), PlanLimits.DEFAULT);
