@@ -70,10 +70,9 @@ class KraftRebalanceTest {
           Duration.ofSeconds(30),
           () -> diskUse(admin).getMin() == 0 && diskUse(admin).getSum() == total);
       assertEquals(
-          Set.of("3: castellan.balance.v1.drained.broker.3"),
+          Set.of("listener.name.castellan_drained_3.max.connections=2147483647"),
           leftovers(admin),
-          "kafka-configs.sh before 4.0 cannot alter a config that has a hidden value, so only the drained broker's may have one");
-      expect(cluster, "rebalance", 0, "Broker 3 was drained");
+          "kafka-configs.sh before 4.0 cannot alter a config that has a hidden value");
       expect(cluster, "drain 3 --cancel", 0, "may get replicas again");
       assertEquals(Set.of(), leftovers(admin));
     }
@@ -121,15 +120,13 @@ class KraftRebalanceTest {
         new ArrayList<>(List.of(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC)));
     Stream.of("", "1", "2", "3")
         .forEach(id -> resources.add(new ConfigResource(ConfigResource.Type.BROKER, id)));
-    return admin.describeConfigs(resources).all().get().entrySet().stream()
-        .flatMap(
-            config ->
-                config.getValue().entries().stream()
-                    .filter(
-                        entry ->
-                            entry.source().name().startsWith("DYNAMIC")
-                                && entry.name().matches(".*(throttled|castellan).*"))
-                    .map(entry -> config.getKey().name() + ": " + entry.name()))
+    return admin.describeConfigs(resources).all().get().values().stream()
+        .flatMap(config -> config.entries().stream())
+        .filter(
+            entry ->
+                entry.source().name().startsWith("DYNAMIC")
+                    && entry.name().matches(".*(throttled|castellan).*"))
+        .map(entry -> entry.name() + "=" + entry.value())
         .collect(Collectors.toSet());
   }
 }

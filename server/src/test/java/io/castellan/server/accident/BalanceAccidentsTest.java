@@ -435,7 +435,7 @@ class BalanceAccidentsTest {
             .all()
             .get()
             .toString()
-            .contains("castellan"));
+            .contains("castellan.balance."));
     Await.strictly(() -> cluster.brokers.get(0).broker().logCluster().registration(4).cordoned());
 
     ClusterClient upgrading = withOtherBroker(cluster, false);

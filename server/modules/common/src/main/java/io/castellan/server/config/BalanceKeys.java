@@ -21,7 +21,7 @@ public final class BalanceKeys {
   /** Starts the key of an unfinished run, among the brokers' defaults. */
   public static final String RUN = V1 + "run.";
 
-  /** Precedes the id of a drained broker, among the brokers' defaults or in its own config. */
+  /** Precedes the id of a drained broker, among the brokers' defaults. */
   public static final String DRAINED = V1 + "drained.broker.";
 
   /** Precedes the key of a throttle rate that a run has set on the same broker. */

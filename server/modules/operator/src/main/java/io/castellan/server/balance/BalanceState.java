@@ -15,7 +15,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -68,43 +67,17 @@ public final class BalanceState {
 
   private final Set<String> keys;
 
-  private final Supplier<Map<Integer, Boolean>> ownMarksReader;
-  private @Nullable Map<Integer, Boolean> ownMarks;
-
   BalanceState(Set<String> keys) {
-    this(keys, Map::of);
-    ownMarks = Map.of();
-  }
-
-  private BalanceState(Set<String> keys, Supplier<Map<Integer, Boolean>> ownMarksReader) {
     this.keys = keys;
-    this.ownMarksReader = ownMarksReader;
   }
 
   public static BalanceState fetch(ClusterClient client) {
-    ConfigAdmin configs = new ConfigAdmin(client);
-    return new BalanceState(configs.defaultKeys(), configs::ownMarks);
+    return new BalanceState(new ConfigAdmin(client).defaultKeys());
   }
 
-  /**
-   * Returns the brokers that get no replicas, because a drain has emptied them. The first call asks
-   * every broker.
-   */
+  /** Returns the brokers that get no replicas, because a drain has emptied them. */
   public Set<Integer> drained() {
-    Set<Integer> ids = new TreeSet<>(BalanceKeys.drained(keys));
-    ownMarks().keySet().stream().filter(this::hasOwnMark).forEach(ids::add);
-    return ids;
-  }
-
-  private Map<Integer, Boolean> ownMarks() {
-    if (ownMarks == null) {
-      ownMarks = ownMarksReader.get();
-    }
-    return ownMarks;
-  }
-
-  private boolean hasOwnMark(int broker) {
-    return ownMarks().getOrDefault(broker, false);
+    return BalanceKeys.drained(keys);
   }
 
   /** Returns the goal of the run that is in progress or was interrupted, if there is one. */
@@ -177,11 +150,11 @@ public final class BalanceState {
           "The broker that was asked has outdated metadata, as when its disk is full. Connect to another one.");
     }
     Readers readers = Readers.of(configs);
+    Map<String, String> changes = fetch(client).marks(Set.of(), readers);
     if (readers.legacy) {
-      configs.alterDefaults(
-          LegacyBalanceKeys.run(next.epoch, next.kind(), goal.brokers(), cancels));
+      changes.putAll(LegacyBalanceKeys.run(next.epoch, next.kind(), goal.brokers(), cancels));
     }
-    fetch(client).mark(configs, Set.of(), readers);
+    configs.alterDefaults(changes);
     return next;
   }
 
@@ -197,51 +170,37 @@ public final class BalanceState {
   /** Marks brokers as drained. Only a run may call this. */
   void markDrained(ClusterClient client, Set<Integer> brokers) {
     ConfigAdmin configs = new ConfigAdmin(client);
-    mark(configs, brokers, Readers.of(configs));
+    configs.alterDefaults(marks(brokers, Readers.of(configs)));
   }
 
   void unmarkDrained(ClusterClient client, Set<Integer> brokers) {
-    ConfigAdmin configs = new ConfigAdmin(client);
-    configs.alterDefaults(deletingMarks(brokers));
-    deleteOwnMarks(configs, brokers);
+    new ConfigAdmin(client).alterDefaults(deletingMarks(brokers));
   }
 
   /**
-   * Marks further brokers, and brings all marks into the forms that the running brokers need.
+   * Returns the changes that mark further brokers, and bring all marks into the needed forms.
    *
    * <p>A mark can stay for ever, and kafka-configs.sh before 4.0 refuses to alter a config that has
-   * a hidden value. So where values are hidden, the mark goes into the drained broker's own config.
-   * Only a running broker's can be written, which leaves the form of 0.4 for one that is down.
+   * a hidden value. So Apache's brokers get only the form of 0.4, whose value they show. The
+   * drained broker's own config is no alternative, because it cannot be read while that broker is
+   * off.
    */
-  private void mark(ConfigAdmin configs, Set<Integer> further, Readers readers) {
-    Set<Integer> brokers = drained();
+  private Map<String, String> marks(Set<Integer> further, Readers readers) {
+    Set<Integer> brokers = new TreeSet<>(drained());
     brokers.addAll(further);
     Map<String, String> changes = deletingMarks(brokers);
     for (int id : brokers) {
-      Map<String, String> mark = Map.of(BalanceKeys.DRAINED + id, BalanceKeys.VALUE);
-      boolean running = ownMarks().containsKey(id);
       if (!readers.hideValues) {
-        changes.putAll(mark);
-      } else if (running && !hasOwnMark(id)) {
-        configs.alter(id, mark);
+        changes.put(BalanceKeys.DRAINED + id, BalanceKeys.VALUE);
       }
-      if (readers.legacy || (readers.hideValues && !running)) {
+      if (readers.hideValues || readers.legacy) {
         changes.putAll(LegacyBalanceKeys.drained(id));
       }
     }
     changes
         .entrySet()
         .removeIf(change -> !change.getValue().isEmpty() && keys.contains(change.getKey()));
-    configs.alterDefaults(changes);
-    if (!readers.hideValues) {
-      deleteOwnMarks(configs, brokers);
-    }
-  }
-
-  private void deleteOwnMarks(ConfigAdmin configs, Set<Integer> brokers) {
-    brokers.stream()
-        .filter(this::hasOwnMark)
-        .forEach(id -> configs.alter(id, Map.of(BalanceKeys.DRAINED + id, "")));
+    return changes;
   }
 
   private Map<String, String> deletingMarks(Set<Integer> brokers) {

@@ -115,14 +115,6 @@ final class BalanceTool {
       printer.onNotice("There is nothing to cancel.");
     }
     marked.forEach(id -> printer.onNotice("Broker " + id + " may get replicas again."));
-    for (int id : goal.brokers()) {
-      if (!marked.contains(id) && !client.liveBrokers().contains(id)) {
-        printer.onNotice(
-            "Broker "
-                + id
-                + " is not running, so its own config cannot be read. If it was drained, repeat this once it runs.");
-      }
-    }
   }
 
   private boolean checkDrained(boolean ifExists) {

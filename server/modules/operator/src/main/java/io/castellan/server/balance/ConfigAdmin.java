@@ -1,7 +1,6 @@
 package io.castellan.server.balance;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.RequestBatches;
@@ -46,20 +45,6 @@ public final class ConfigAdmin {
     return client.sendToEach(calls, false, silent -> {}).values().stream()
         .flatMap(config -> config.entries().stream())
         .filter(entry -> entry.name().startsWith(prefix));
-  }
-
-  /** Returns whether its own config marks it as drained, for each broker that responds. */
-  Map<Integer, Boolean> ownMarks() {
-    Map<Integer, KafkaCall<?, DescribedConfig>> calls = new TreeMap<>();
-    for (int id : client.liveBrokers()) {
-      calls.put(
-          id, ConfigCalls.describe(ConfigTarget.broker(id), List.of(BalanceKeys.DRAINED + id)));
-    }
-    Map<Integer, Boolean> marks = new TreeMap<>();
-    client
-        .sendToEach(calls, false, silent -> {})
-        .forEach((id, config) -> marks.put(id, keys(config).contains(BalanceKeys.DRAINED + id)));
-    return marks;
   }
 
   /** Deletes a key of a live broker's own config, and returns whether it was set. */

@@ -106,7 +106,7 @@ final class DrainCheck {
         throw new PlanException(
             "Broker "
                 + id
-                + " is not running, has no replicas and is not known to be drained. If the id is right, add --if-exists.");
+                + " is not running, has no replicas and was not drained. If the id is right, add --if-exists.");
       }
     }
   }

@@ -165,8 +165,7 @@ public final class ClusterImage {
 
   /** Returns the brokers that {@code castellan drain} has emptied. */
   public Set<Integer> drainedBrokers() {
-    return BalanceKeys.drained(
-        brokerConfigs.values().stream().flatMap(config -> config.keySet().stream()).toList());
+    return BalanceKeys.drained(config(ConfigEntity.ALL_BROKERS).keySet());
   }
 
   /** Returns the configs of all users that have one, by user name. */
