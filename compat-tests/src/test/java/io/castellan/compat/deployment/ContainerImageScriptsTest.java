@@ -70,6 +70,13 @@ class ContainerImageScriptsTest {
         entryPointWithMemoryLimit(limit, variable).output().strip());
   }
 
+  @Test
+  void everydayCommandNeedsNoProgramName() throws IOException {
+    String command =
+        entryPointWithMemoryLimit("1073741824", "UNUSED=").with("topic", "list").output().strip();
+    assertEquals("topic list", command.replaceAll("-Dcastellan\\S+ ", ""));
+  }
+
   @ParameterizedTest
   @CsvSource({"inspect", "accept-loss"})
   void recoveryCommandsNeedNoPrefix(String command) throws IOException {
