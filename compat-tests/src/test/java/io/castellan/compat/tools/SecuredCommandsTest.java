@@ -56,9 +56,10 @@ class SecuredCommandsTest implements AdminCommandScenarios {
   // The standalone registry
 
   @Test
-  void standaloneRegistriesShareATopicWithTheAclsOfConfluents() throws Exception {
+  void standaloneRegistriesShareATopicWithTheAclsOfConfluents(@TempDir Path directory)
+      throws Exception {
     try (var scenario = new StandaloneRegistryScenario(cluster)) {
-      scenario.run();
+      scenario.run(directory);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.castellan.compat.tools;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,6 +26,8 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -68,7 +71,7 @@ final class StandaloneRegistryScenario implements AutoCloseable {
     this.cluster = cluster;
   }
 
-  void run() throws Exception {
+  void run(Path directory) throws Exception {
     createUser();
     List<String> urls = List.of(start(), start(), start());
     Random random = new Random(1);
@@ -85,10 +88,40 @@ final class StandaloneRegistryScenario implements AutoCloseable {
           assertNull(
               acknowledged.put(response.path("id").asInt(), response.path("version") + schema));
         });
+    useCommands(urls.get(0), directory);
+    acknowledged.put(WRITES + 1, "1\"string\"");
     joinAsConfluentsRegistry();
     JsonNode refusal = register(urls.get(0), "s0", schema(WRITES), 0).join();
     assertTrue(refusal.toString().matches(".*42205.*member of group.*"), refusal::toString);
     assertEquals(acknowledged, readTopic());
+  }
+
+  private void useCommands(String url, Path directory) throws Exception {
+    String registry = "--schema-registry=" + url;
+    Path file = Files.writeString(directory.resolve("word.avsc"), "\"string\"");
+    cluster.succeed("topic", "create", "words");
+    cluster.succeed("schema", "create", "words-value", file.toString(), registry);
+    var sent =
+        cluster.run(
+            SecuredCluster.ADMIN,
+            "\"tea\"\n",
+            "produce",
+            "words",
+            "-p0",
+            "--value-format=schema",
+            registry);
+    assertEquals(0, sent.exitCode(), sent::err);
+    assertEquals("\"tea\"\n", cluster.succeed("consume", "words", "--exit", registry));
+    var partition = new TopicPartition("words", 0);
+    try (var consumer =
+        new KafkaConsumer<>(
+            cluster.clientConfig(), new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
+      consumer.assign(List.of(partition));
+      consumer.seek(partition, 0);
+      assertArrayEquals(
+          new byte[] {0, 0, 0, 0, WRITES + 1, 6, 't', 'e', 'a'},
+          consumer.poll(Duration.ofMinutes(1)).iterator().next().value());
+    }
   }
 
   private void createUser() throws Exception {
