@@ -17,7 +17,7 @@ public final class Acceptance {
       paramLabel = "NAME",
       split = ",",
       description =
-          "Succeed despite these differences, named as in the output. A * at the end stands for any rest, as in 'group:test-*'")
+          "Succeed despite these differences, named as in the output. After the colon, a final * stands for any rest, as in 'group:test-*'")
   List<String> names = new ArrayList<>();
 
   private Predicate<Difference> implied = difference -> false;

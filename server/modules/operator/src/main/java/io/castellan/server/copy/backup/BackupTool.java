@@ -44,7 +44,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "backup",
     description =
-        "Backs up a running cluster's topics, schemas, groups' offsets and ACLs. It copies only the records that the location lacks.",
+        "Backs up a running cluster's topics, schemas, groups, ACLs, quotas and SCRAM users. It copies only the records that the location lacks.",
     footer = CopyContext.EXIT_CODES)
 public final class BackupTool implements CopyContext.Action {
   @Option(
