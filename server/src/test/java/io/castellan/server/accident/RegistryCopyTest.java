@@ -187,6 +187,22 @@ class RegistryCopyTest {
   }
 
   @Test
+  void singleTopicIsNotPromotedAheadOfAMirroredSchemaTopic() throws Exception {
+    // The other way round, because only the target keeps its schemas in _schemas.
+    String both = " --topic t --from " + target.bootstrap() + " --to " + source.bootstrap();
+    target.create("t", "a");
+    register(target, "a", "Early");
+    Command mirror = run("mirror --schemas --interval 0.1" + both);
+    source.expect("t", "0a");
+    mirror.close();
+    register(target, "z", "Late");
+    run("mirror promote --wait 0" + both).expect(1, "[schemas]");
+
+    run("mirror --schemas --interval 0.1" + both);
+    run("mirror promote --wait 60" + both).expect(0, "Promoted 1 topic");
+  }
+
+  @Test
   void restoreBringsThemBackWithoutALaterDeletion() throws Exception {
     source.create("t", "a");
     for (String subject : SUBJECTS) {

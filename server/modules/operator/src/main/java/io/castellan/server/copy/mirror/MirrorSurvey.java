@@ -140,6 +140,8 @@ final class MirrorSurvey {
     if (schemas.usesApi()) {
       found.topics().remove(TopicChoice.SCHEMAS);
       differences.addAll(schemas.compare());
+    } else if (!chosen.test(TopicChoice.SCHEMAS) && !choice.isEverything()) {
+      checkMirroredSchemas();
     }
     checkUncopied(found.topics());
     Map<PartitionId, OffsetRange> wanted = wantedLogs(originals, logs);
@@ -169,6 +171,23 @@ final class MirrorSurvey {
     differences.addAll(from.unread());
     // A group of the target matters only if the source has it, and is compared then.
     to.unread().stream().filter(each -> !each.is(Kind.GROUP)).forEach(differences::add);
+  }
+
+  /** The chosen topics may need any schema, although the mirror goes on with that topic. */
+  private void checkMirroredSchemas() {
+    Map<String, TopicSpec> mirrored =
+        ClusterTopics.describe(target, TopicChoice.SCHEMAS::equals).topics();
+    mirrored.values().removeIf(topic -> topic.copyOf() == null);
+    Map<PartitionId, OffsetRange> logs =
+        targetLogs.ranges(TopicSpec.partitionsOf(mirrored), failures);
+    sourceLogs
+        .ranges(logs.keySet(), failures)
+        .forEach(
+            (id, range) -> {
+              if (requireNonNull(logs.get(id)).to() < range.to()) {
+                differences.add(Kind.SCHEMAS.of("The target lacks the source's newest schemas."));
+              }
+            });
   }
 
   /** Returns the sources of the copies, with the configs that the copies should have. */
