@@ -7,6 +7,7 @@ import io.castellan.server.balance.core.Move;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import java.util.ArrayList;
@@ -21,6 +22,8 @@ import java.util.stream.Collectors;
  * preferred leaders. A request can succeed in part, so each returns the failures of its partitions.
  */
 public final class ReassignmentCalls {
+  /** Apache's KRaft controller refuses a request that changes more than 10,000 partitions. */
+  private static final int ELECTIONS_PER_REQUEST = 1_000;
 
   private ReassignmentCalls() {}
 
@@ -84,9 +87,12 @@ public final class ReassignmentCalls {
 
   public static Map<PartitionId, ClusterException> electPreferred(
       ClusterClient client, List<PartitionId> partitions) {
-    var result =
-        client.sendToController(PartitionCalls.electPreferred(partitions, ADMIN_TIMEOUT_MS));
-    return failures(result.orThrow("elect preferred leaders"), "elect the preferred leader");
+    Map<PartitionId, AdminError> results = new TreeMap<>();
+    for (List<PartitionId> batch : RequestBatches.of(partitions, ELECTIONS_PER_REQUEST)) {
+      var result = client.sendToController(PartitionCalls.electPreferred(batch, ADMIN_TIMEOUT_MS));
+      results.putAll(result.orThrow("elect preferred leaders"));
+    }
+    return failures(results, "elect the preferred leader");
   }
 
   private static Map<PartitionId, ClusterException> failures(
