@@ -28,7 +28,9 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
@@ -131,6 +133,31 @@ class BackupAccidentsTest {
     assertEquals("0v 1v", cluster.read("timed"));
     cluster.expectCommitted("timed", 2);
     restore("--until 2026-01-01T00:00").expect(2, "with its zone");
+  }
+
+  @Test
+  void dryRunShowsNoLaterTimeAndWarnsAfterItsListing() throws Exception {
+    cluster.create("previewed");
+    cluster.set("previewed", "retention.ms", "-1");
+    Instant time = Instant.parse("2020-01-01T00:00:00Z");
+    try (var producer = cluster.producer(Map.of("transactional.id", "previewed"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("previewed", 0, time.toEpochMilli(), "k", "v"));
+      producer.commitTransaction();
+    }
+    var id = new TopicPartition("previewed", 0);
+    var end = Map.of(id, OffsetSpec.latest());
+    Await.eventually(
+        () -> assertEquals(2, cluster.admin.listOffsets(end).partitionResult(id).get().offset()));
+    cluster.commit("previewed", 1);
+    backup("--topic previewed").expect(0);
+    restore("--dry-run --as was.* --until " + time)
+        .expect(
+            0,
+            "offsets 0 to 1",
+            "up to 2020-01-01 00:00:00 UTC",
+            "was.previewed-0 at 1\nGroup previewed gets later offsets");
   }
 
   @Test

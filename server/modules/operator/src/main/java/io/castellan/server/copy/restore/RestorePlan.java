@@ -56,8 +56,10 @@ final class RestorePlan {
   /** The reasons not to begin. */
   final List<Difference> doubts = new ArrayList<>();
 
+  /** What the operator should know, although it does not stop the restore. */
+  final List<String> warnings = new ArrayList<>();
+
   private final Map<String, String> overrides;
-  private final CopyReport report;
   private GroupSnapshot groups;
 
   /** Takes {@code --as} and {@code --topic-config}. */
@@ -66,12 +68,10 @@ final class RestorePlan {
       RestorePoint point,
       TopicChoice choice,
       String as,
-      Map<String, String> overrides,
-      CopyReport report)
+      Map<String, String> overrides)
       throws IOException {
     this.point = point;
     this.overrides = overrides;
-    this.report = report;
     isWhole = choice.isEverything() && as.equals("*");
     names = names(point.records(), choice, as);
     reader =
@@ -116,7 +116,7 @@ final class RestorePlan {
             .mapToObj(index -> part(new PartitionId(newName, index)).range())
             .anyMatch(range -> range.from() < range.to());
     if (!isNamed && (point.wasDeleted(name) || (earlier == null && !hadGrown))) {
-      report.line(
+      warnings.add(
           "Topic %s is left out, because it %s. --topic %1$s restores it."
               .formatted(
                   name,
@@ -134,10 +134,10 @@ final class RestorePlan {
             then.replicas(),
             then.config()));
     if (earlier == null) {
-      report.line("Topic " + name + " is new, so it gets the later backup's config and ACLs.");
+      warnings.add("Topic " + name + " is new, so it gets the later backup's config and ACLs.");
     }
     if (stored.carried() && stored.timeMs() < point.untilMs()) {
-      report.line(
+      warnings.add(
           "Topic %s was last backed up at %s, and lacks what was written to it afterwards."
               .formatted(name, time(stored.timeMs())));
     }
@@ -154,7 +154,7 @@ final class RestorePlan {
                 text
                     + " That can delete records which it had then. --topic-config replaces a value."));
       } else {
-        report.line(text);
+        warnings.add(text);
       }
     }
   }
@@ -169,7 +169,7 @@ final class RestorePlan {
             .orElse(-1);
     long leftMs = retentionMs - Math.max(0, Clock.SYSTEM.wallClockMs() - newestMs);
     if (newestMs >= 0 && leftMs > 0 && leftMs < retentionMs / 2) {
-      report.line(
+      warnings.add(
           "All records of topic %s expire within %s. To keep them, set its retention.ms to -1."
               .formatted(name, duration(leftMs)));
     }
@@ -249,7 +249,7 @@ final class RestorePlan {
         .filter(group -> !old.contains(group))
         .forEach(
             group ->
-                report.line(
+                warnings.add(
                     "Group "
                         + group
                         + " is newer than the earlier backup, and gets no offsets. Its auto.offset.reset decides where it starts."));
@@ -266,7 +266,7 @@ final class RestorePlan {
             (group, commits) -> {
               if (commits.stream()
                   .anyMatch(commit -> commit.offset() > part(commit.id()).range().from())) {
-                report.line(
+                warnings.add(
                     "Group "
                         + group
                         + " gets later offsets, and skips what it had not read by that time. Check them before you start its consumers.");
@@ -277,7 +277,7 @@ final class RestorePlan {
           boolean isAlwaysCompacted =
               name.equals(TopicChoice.SCHEMAS) || name.endsWith("-changelog");
           if (topic.compacts() && !isAlwaysCompacted && !overrides.containsKey("cleanup.policy")) {
-            report.line(
+            warnings.add(
                 "Topic "
                     + name
                     + " is compacted, which it may not have been at that time. --topic-config replaces its cleanup.policy.");
@@ -285,7 +285,7 @@ final class RestorePlan {
           if (!TopicChoice.isRepartition(name)
               && ranges(Map.of(name, topic)).values().stream()
                   .anyMatch(range -> range.from() > 0)) {
-            report.line(
+            warnings.add(
                 "Topic "
                     + name
                     + " lacks its first records, which it may still have had at that time.");
@@ -349,10 +349,12 @@ final class RestorePlan {
   }
 
   /** Prints each partition and each group's offsets. */
-  void print() {
+  void print(CopyReport report) {
     for (PartitionId id : TopicSpec.partitionsOf(topics)) {
       RecordSelection.Part part = part(id);
       OffsetRange range = part.range();
+      // Only a transaction's marker can be later than that time.
+      long newestMs = Math.min(part.newestTimestamp(), point.untilMs());
       report.line(
           "Partition "
               + id
@@ -361,7 +363,7 @@ final class RestorePlan {
                   ? "no records"
                   : "offsets %d to %d, %s"
                       .formatted(range.from(), range.to() - 1, bytes(part.size())))
-              + (part.newestTimestamp() < 0 ? "" : ", up to " + time(part.newestTimestamp()))
+              + (newestMs < 0 ? "" : ", up to " + time(newestMs))
               + (part.isCut() ? ", cut before offset " + range.to() : ""));
     }
     groups()

@@ -96,7 +96,11 @@ public final class RestoreTool implements CopyContext.Action {
     RestorePoint point =
         RestorePoint.choose(backups, number, untilMs, topics.filter(name -> false));
     point.print(report);
-    RestorePlan plan = new RestorePlan(backups, point, topics, as, target.overrides, report);
+    RestorePlan plan = new RestorePlan(backups, point, topics, as, target.overrides);
+    if (isDryRun) {
+      plan.print(report); // First, because thousands of lines would bury the warnings.
+    }
+    plan.warnings.forEach(report::line);
     if (!acceptsShortfalls(plan, report)) {
       report.line(
           "To restore it all the same, add --backup %d. castellan backup list shows the others."
@@ -104,9 +108,6 @@ public final class RestoreTool implements CopyContext.Action {
       return false;
     }
     checkServers(plan, report);
-    if (isDryRun) {
-      plan.print();
-    }
     return new RestoreRun(this, backups, plan, context).run();
   }
 
