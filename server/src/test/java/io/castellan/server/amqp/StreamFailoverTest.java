@@ -55,6 +55,8 @@ class StreamFailoverTest {
         // A clean stop repeats nothing.
         assertEquals(numbers(0, 200), take(consume(channel, "work", Map.of()), 200));
       }
+      // The new nodes take the queue over, and would repeat the records after the saved offsets.
+      expectPosition(cluster.server(0).broker(), 200, 200);
 
       cluster.start(1);
       cluster.start(2);
