@@ -73,7 +73,7 @@ class PreparedTxnCoordinatorFailoverTest {
         committed.add(preparedBy + "-committed");
         brokers =
             preparedBy.equals("castellan")
-                ? List.of(cluster.startApache(0, release), cluster.startApache(1, release))
+                ? startApache(cluster, release, leader)
                 : List.of(cluster.startCastellan(0), cluster.startCastellan(1));
         Await.until(
             "completion of the transactions prepared in round '" + preparedBy + "'",
@@ -83,5 +83,18 @@ class PreparedTxnCoordinatorFailoverTest {
       brokers.forEach(ServerProcess::stop);
       zooKeeper.stop();
     }
+  }
+
+  /**
+   * Returns the brokers by id. The coordinator joins a running controller, which sends it the
+   * metadata first. Under a new controller, it can load a transaction before it knows the topic,
+   * and then completes that without a marker.
+   */
+  private static List<ServerProcess> startApache(
+      MixedApacheCastellanKafkaCluster cluster, ApacheRelease release, int leader) {
+    ServerProcess first = cluster.startApache(leader, release);
+    cluster.awaitOnlyIsrMember("t", leader);
+    ServerProcess coordinator = cluster.startApache(1 - leader, release);
+    return leader == 0 ? List.of(first, coordinator) : List.of(coordinator, first);
   }
 }
