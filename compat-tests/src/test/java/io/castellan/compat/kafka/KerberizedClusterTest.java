@@ -151,8 +151,8 @@ class KerberizedClusterTest {
         "both replicas to be in sync",
         Duration.ofSeconds(60),
         () ->
-            run(
-                    tools,
+            tools
+                .run(
                     ApacheCliTool.TOPICS,
                     "--bootstrap-server",
                     plaintextBootstrap,
