@@ -25,7 +25,7 @@ import software.amazon.awssdk.regions.Region;
 
 /**
  * Amazon MSK's IAM login: a presigned request for {@code kafka-cluster:Connect}, which AWS_MSK_IAM
- * sends as JSON and OAUTHBEARER as a URL. Each login is signed anew, because a session lasts only
+ * sends as JSON and OAUTHBEARER as a URL. Each login is signed again, because a session lasts only
  * as long as its credentials.
  */
 public final class MskIamLogin implements SaslClientLogin {

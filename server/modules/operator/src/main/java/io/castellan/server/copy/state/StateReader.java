@@ -270,7 +270,7 @@ public final class StateReader {
 
   /**
    * Notes the topics and groups that the brokers leave out of their lists for this user. With
-   * Describe on the cluster, it is told all groups, and all topics in the log directories.
+   * Describe on the cluster, it can list all groups, and all topics in the log directories.
    */
   public void findHidden(TopicChoice choice) {
     if (describeAcls().error().is(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)) {

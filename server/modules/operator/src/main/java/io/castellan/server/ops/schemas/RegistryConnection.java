@@ -197,7 +197,7 @@ public final class RegistryConnection {
     return client;
   }
 
-  /** Passes over silent nodes, so that a frozen one does not cost each command a timeout. */
+  /** Skips silent nodes, so that a frozen one does not cost each command a timeout. */
   private int firstResponsiveNode() {
     int index = 0;
     while (index < nodes.size() - 1) {

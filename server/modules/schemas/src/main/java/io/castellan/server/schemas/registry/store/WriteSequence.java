@@ -16,7 +16,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
  * between reading and writing, for longer than {@code producer.id.expiration.ms}. The leader counts
  * that time from the last batch's timestamp, so a writer's slow clock shortens it.
  *
- * <p>A mirror or a restore drops producer ids, so the sequence begins anew in a copy.
+ * <p>A mirror or a restore drops producer ids, so the sequence restarts in a copy.
  */
 record WriteSequence(short epoch, int next) {
   /**
