@@ -544,6 +544,7 @@ class ArchitectureTest {
             ".*\\.jackson\\.databind\\..*|.*\\.JsonMappers",
             in(
                 "server.json",
+                "server.auth.oauth", // Only for a Strimzi option that has JsonPath.
                 "server.amqp",
                 "server.amqpnode",
                 "server.console",
