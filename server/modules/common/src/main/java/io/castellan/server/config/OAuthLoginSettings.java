@@ -12,12 +12,18 @@ import org.jspecify.annotations.Nullable;
  * @param tokenUrl the token endpoint, or a file that contains the token; null for Strimzi's login
  *     handler, which takes this and the credentials from its own options
  * @param client the client credentials
- * @param timeoutMs the time limit of one request to the token endpoint
+ * @param connectTimeoutMs the time limit for connecting to the token endpoint
+ * @param readTimeoutMs how long the token endpoint may be silent
  * @param backoff the backoff after a failed request
  * @param refresh when a token is replaced
  */
 public record OAuthLoginSettings(
-    @Nullable URI tokenUrl, Client client, long timeoutMs, RetryBackoff backoff, Refresh refresh) {
+    @Nullable URI tokenUrl,
+    Client client,
+    long connectTimeoutMs,
+    long readTimeoutMs,
+    RetryBackoff backoff,
+    Refresh refresh) {
 
   /** The name of the config key that sets the URL of the OAuth token endpoint. */
   public static final String TOKEN_URL = "sasl.oauthbearer.token.endpoint.url";
@@ -41,7 +47,7 @@ public record OAuthLoginSettings(
           APACHE_PACKAGE + "DefaultJwtRetriever",
           APACHE_PACKAGE + "ClientCredentialsJwtRetriever",
           APACHE_PACKAGE + "FileJwtRetriever");
-  private static final long DEFAULT_TIMEOUT_MS = 5_000;
+  private static final long DEFAULT_TIMEOUT_MS = 10_000;
 
   /**
    * The parameters of the client credentials grant. An empty value falls back to the JAAS option
@@ -94,7 +100,7 @@ public record OAuthLoginSettings(
     }
     if (handler.equals(StrimziHandlers.LOGIN)) {
       return new OAuthLoginSettings(
-          null, new Client("", "", "", false), 0, keys.backoff("sasl.login"), refresh(keys));
+          null, new Client("", "", "", false), 0, 0, keys.backoff("sasl.login"), refresh(keys));
     }
     if (!OAuthBearerConfigResolver.isApacheHandler(handler, "OAuthBearerLoginCallbackHandler")) {
       throw new ConfigException(
@@ -119,8 +125,8 @@ public record OAuthLoginSettings(
             keys.text("sasl.oauthbearer.client.credentials.client.secret"),
             keys.text("sasl.oauthbearer.scope"),
             urlEncode != null && Boolean.parseBoolean(urlEncode.trim())),
-        timeoutMs(keys, "sasl.login.connect.timeout.ms")
-            + timeoutMs(keys, "sasl.login.read.timeout.ms"),
+        timeoutMs(keys, "sasl.login.connect.timeout.ms"),
+        timeoutMs(keys, "sasl.login.read.timeout.ms"),
         keys.backoff("sasl.login"),
         refresh(keys));
   }

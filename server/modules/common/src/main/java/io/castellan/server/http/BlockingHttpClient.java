@@ -4,13 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.HttpUrl;
+import io.castellan.server.http.KeepAlivePool.Connection;
 import io.castellan.server.tls.TlsContext;
 import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.Socket;
@@ -28,9 +27,11 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 import org.apache.hc.core5.http.ConnectionClosedException;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpStatus;
 import org.apache.hc.core5.http.MalformedChunkCodingException;
 import org.apache.hc.core5.http.TruncatedChunkException;
 import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.DefaultConnectionReuseStrategy;
 import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
 import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParser;
 import org.apache.hc.core5.http.io.HttpMessageParser;
@@ -38,12 +39,13 @@ import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
 import org.apache.hc.core5.http.message.BasicHeader;
 import org.apache.hc.core5.http.message.MessageSupport;
+import org.apache.hc.core5.http.protocol.HttpCoreContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the server's few outgoing HTTP requests, each on a connection of its own and within one
- * time limit. It obeys the JVM's proxy properties, sends a URL's user info as Basic credentials,
- * and follows no redirects. Thread-safe.
+ * Makes the server's few outgoing HTTP requests, each within its time limits. It obeys the JVM's
+ * proxy properties, sends a URL's user info as Basic credentials, and follows no redirects.
+ * Thread-safe.
  *
  * <p>Apache HttpCore, the lower layer of Apache HttpClient, speaks HTTP on sockets that are opened
  * here or by the caller. The upper layer would log credentials at DEBUG, a level that the test
@@ -54,12 +56,15 @@ public final class BlockingHttpClient implements AutoCloseable {
   private static final int MAX_LINE_BYTES = 64 * 1024;
   private static final int MAX_HEADERS = 256;
 
-  private final @Nullable TlsContext tls;
-  private final long timeoutMs;
-  private final int maxBodyBytes;
+  /** Well below the time after which firewalls and load balancers silently drop a connection. */
+  private static final long MAX_IDLE_MS = 30_000;
 
-  /** Aborts each request in flight. */
-  private final Set<Runnable> inFlight = ConcurrentHashMap.newKeySet();
+  private final @Nullable TlsContext tls;
+  private final Timeouts timeouts;
+  private final int maxBodyBytes;
+  private final boolean keepsAlive;
+  private final KeepAlivePool pool;
+  private final Set<RequestSocket> inFlight = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;
 
@@ -81,15 +86,47 @@ public final class BlockingHttpClient implements AutoCloseable {
   }
 
   /**
-   * Creates a client.
+   * The time limits of a request.
+   *
+   * @param connectMs for connecting, to all of the host's addresses together
+   * @param readMs for each wait for the server's next bytes
+   * @param totalMs from connecting to the end of the response
+   */
+  public record Timeouts(long connectMs, long readMs, long totalMs) {
+    public static Timeouts total(long totalMs) {
+      return new Timeouts(totalMs, totalMs, totalMs);
+    }
+
+    /** The sum of the two ends a response that trickles in. */
+    public static Timeouts of(long connectMs, long readMs) {
+      return new Timeouts(connectMs, readMs, connectMs + readMs);
+    }
+  }
+
+  /** A response, and whether its connection can carry another request. */
+  private record Exchange(Response response, boolean reusable) {}
+
+  /**
+   * Creates a client that sends each request once, on a connection of its own.
    *
    * @param tls null for the JVM's stores
    * @param timeoutMs the limit for a request, from connecting to the end of the response
    * @param maxBodyBytes the size at which reading a response stops
    */
   public BlockingHttpClient(@Nullable TlsContext tls, long timeoutMs, int maxBodyBytes) {
+    this(tls, Timeouts.total(timeoutMs), maxBodyBytes, 0);
+  }
+
+  /**
+   * Creates a client that reuses connections. Its requests must be safe to repeat: one that fails
+   * on a reused connection, which the server may have closed, is sent again on a new one.
+   */
+  public BlockingHttpClient(
+      @Nullable TlsContext tls, Timeouts timeouts, int maxBodyBytes, int maxIdleConnections) {
     this.tls = tls;
-    this.timeoutMs = timeoutMs;
+    this.timeouts = timeouts;
+    this.keepsAlive = maxIdleConnections > 0;
+    this.pool = new KeepAlivePool(maxIdleConnections, MAX_IDLE_MS);
     this.maxBodyBytes = maxBodyBytes;
   }
 
@@ -112,11 +149,11 @@ public final class BlockingHttpClient implements AutoCloseable {
   public Response send(
       String method, HttpUrl url, String target, Map<String, String> headers, @Nullable String body)
       throws IOException {
-    // Completing this future, in any way, closes the request's socket.
+    RequestSocket socket = new RequestSocket();
     CompletableFuture<?> end =
-        new CompletableFuture<>().orTimeout(timeoutMs, TimeUnit.MILLISECONDS);
-    Runnable abort = () -> end.complete(null);
-    inFlight.add(abort);
+        new CompletableFuture<>().orTimeout(timeouts.totalMs, TimeUnit.MILLISECONDS);
+    var unused = end.whenComplete((ended, timeout) -> socket.abort());
+    inFlight.add(socket);
     try {
       if (closed) {
         throw new SocketException("the client is closed");
@@ -135,17 +172,60 @@ public final class BlockingHttpClient implements AutoCloseable {
       if (url.userInfo() != null && !request.containsHeader("Authorization")) {
         request.setHeader("Authorization", AuthorizationHeader.basic(url.userInfo()));
       }
-      Socket socket = connect(url.address(), proxy, end);
-      return exchange(
-          url.secure() ? secure(socket, url.address(), proxied) : socket, request, maxBodyBytes);
+      if (keepsAlive) {
+        request.removeHeaders("Connection");
+      }
+      Response response = sendOnIdle(url, request, socket);
+      if (response != null) {
+        return response;
+      }
+      Socket tcp = socket.connect(url.address(), proxy, timeouts.connectMs);
+      if (timeouts.readMs < timeouts.totalMs) {
+        tcp.setSoTimeout(RequestSocket.socketTimeout(timeouts.readMs));
+      }
+      Socket http = url.secure() ? secure(tcp, url.address(), proxied) : tcp;
+      return complete(new Connection(url.toString(), tcp, http), request, socket);
     } catch (IOException e) {
+      // If the server has vanished, each idle connection would cost another request its timeout.
+      pool.clear();
       throw end.isCompletedExceptionally()
-          ? new SocketTimeoutException("no complete response within " + timeoutMs + " ms")
+          ? new SocketTimeoutException("no complete response within " + timeouts.totalMs + " ms")
           : e;
     } finally {
-      abort.run();
-      inFlight.remove(abort);
+      end.complete(null);
+      inFlight.remove(socket);
     }
+  }
+
+  /** Returns null if there is no idle connection, or the server has given it up. */
+  private @Nullable Response sendOnIdle(
+      HttpUrl url, ClassicHttpRequest request, RequestSocket socket) throws IOException {
+    Connection idle = pool.take(url.toString());
+    if (idle == null) {
+      return null;
+    }
+    socket.hold(idle.tcp());
+    try {
+      Response response = idle.hasInput() ? null : complete(idle, request, socket);
+      // Some servers announce the end of an idle connection with this status.
+      return response == null || response.status == HttpStatus.SC_REQUEST_TIMEOUT ? null : response;
+    } catch (SocketTimeoutException e) {
+      throw e;
+    } catch (IOException stale) {
+      return null;
+    }
+  }
+
+  private Response complete(Connection connection, ClassicHttpRequest request, RequestSocket socket)
+      throws IOException {
+    Exchange exchange = exchange(connection.http(), request, maxBodyBytes);
+    if (keepsAlive && exchange.reusable && socket.release()) {
+      pool.add(connection);
+      if (closed) {
+        pool.clear();
+      }
+    }
+    return exchange.response;
   }
 
   /**
@@ -159,7 +239,7 @@ public final class BlockingHttpClient implements AutoCloseable {
       throws IOException {
     ClassicHttpRequest request = request(method, target, "localhost", headers, json);
     request.setHeader("Content-Type", "application/json");
-    Response response = exchange(socket, request, Integer.MAX_VALUE);
+    Response response = exchange(socket, request, Integer.MAX_VALUE).response;
     return new HttpApi.Response(response.status(), Objects.requireNonNull(response.body()));
   }
 
@@ -167,7 +247,10 @@ public final class BlockingHttpClient implements AutoCloseable {
     if (proxied) {
       Response tunnel =
           exchange(
-              socket, request("CONNECT", server.toString(), server.toString(), Map.of(), null), 0);
+                  socket,
+                  request("CONNECT", server.toString(), server.toString(), Map.of(), null),
+                  0)
+              .response;
       if (!tunnel.isSuccess()) {
         throw new IOException("the proxy responded with HTTP status " + tunnel.status());
       }
@@ -197,39 +280,8 @@ public final class BlockingHttpClient implements AutoCloseable {
     return request;
   }
 
-  /** Tries each address of a host, because a name often has an IPv6 address that nothing serves. */
-  private static Socket connect(HostPort server, Proxy proxy, CompletableFuture<?> end)
-      throws IOException {
-    if (proxy.type() == Proxy.Type.SOCKS) {
-      return connect(proxy, InetSocketAddress.createUnresolved(server.host(), server.port()), end);
-    }
-    HostPort next =
-        proxy.address() instanceof InetSocketAddress via
-            ? new HostPort(via.getHostString(), via.getPort())
-            : server;
-    InetAddress[] addresses = InetAddress.getAllByName(next.host());
-    for (int i = 0; ; i++) {
-      try {
-        return connect(Proxy.NO_PROXY, new InetSocketAddress(addresses[i], next.port()), end);
-      } catch (IOException e) {
-        if (i == addresses.length - 1) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  private static Socket connect(Proxy proxy, InetSocketAddress address, CompletableFuture<?> end)
-      throws IOException {
-    Socket socket = new Socket(proxy);
-    var unused = end.whenComplete((ended, timeout) -> close(socket));
-    socket.connect(address);
-    socket.setTcpNoDelay(true);
-    return socket;
-  }
-
   /** The caller closes the socket. Closing the response would read all the rest of its body. */
-  private static Response exchange(Socket socket, ClassicHttpRequest request, int maxBodyBytes)
+  private static Exchange exchange(Socket socket, ClassicHttpRequest request, int maxBodyBytes)
       throws IOException {
     Http1Config limits =
         Http1Config.custom()
@@ -260,10 +312,15 @@ public final class BlockingHttpClient implements AutoCloseable {
       }
       byte[] body = content.readNBytes(maxBodyBytes);
       Header location = response.getFirstHeader("Location");
-      return new Response(
-          response.getCode(),
-          location == null ? null : location.getValue(),
-          content.read() < 0 ? new String(body, UTF_8) : null);
+      boolean isWhole = content.read() < 0;
+      return new Exchange(
+          new Response(
+              response.getCode(),
+              location == null ? null : location.getValue(),
+              isWhole ? new String(body, UTF_8) : null),
+          isWhole
+              && DefaultConnectionReuseStrategy.INSTANCE.keepAlive(
+                  request, response, HttpCoreContext.create()));
     } catch (ConnectionClosedException | TruncatedChunkException e) {
       throw new EOFException("the connection was closed before the end of the response");
     } catch (HttpException | MalformedChunkCodingException | IllegalArgumentException e) {
@@ -286,18 +343,11 @@ public final class BlockingHttpClient implements AutoCloseable {
     };
   }
 
-  private static void close(Socket socket) {
-    try {
-      socket.close();
-    } catch (IOException alreadyBroken) {
-      // The request has its outcome by now.
-    }
-  }
-
   /** Aborts the requests in flight, and makes later ones fail. */
   @Override
   public void close() {
     closed = true;
-    inFlight.forEach(Runnable::run);
+    inFlight.forEach(RequestSocket::abort);
+    pool.clear();
   }
 }

@@ -9,13 +9,17 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
+import io.castellan.server.http.BlockingHttpClient.Timeouts;
 import io.castellan.server.tls.TestIdentity;
 import io.castellan.server.tls.TlsContext;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -24,10 +28,12 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +50,8 @@ class BlockingHttpClientTest {
   private final ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
   private final ProxySelector proxies = ProxySelector.getDefault();
   private final BlockingHttpClient client = new BlockingHttpClient(null, 60_000, 10);
+  private final BlockingHttpClient reusing =
+      new BlockingHttpClient(null, Timeouts.total(60_000), 10, 2);
 
   BlockingHttpClientTest() throws IOException {}
 
@@ -51,6 +59,7 @@ class BlockingHttpClientTest {
   void stop() throws IOException {
     ProxySelector.setDefault(proxies);
     server.close();
+    reusing.close();
   }
 
   private interface Script {
@@ -171,13 +180,17 @@ class BlockingHttpClientTest {
     Script tunnel =
         socket -> {
           String connect = respond(socket, "HTTP/1.1 200 Connection established\r\n\r\n");
-          respond(tls.sslContext().getSocketFactory().createSocket(socket, null, true), OK);
+          Socket secured = tls.sslContext().getSocketFactory().createSocket(socket, null, true);
+          respond(secured, OK);
+          respond(secured, OK);
           return connect;
         };
-    BlockingHttpClient trusting = new BlockingHttpClient(tls, 60_000, 10);
+    BlockingHttpClient trusting = new BlockingHttpClient(tls, Timeouts.total(60_000), 10, 1);
 
     CompletableFuture<String> head = serve(tunnel);
-    assertEquals("body", trusting.send(url("https://my_host/"), Map.of(), null).body());
+    for (int request = 0; request < 2; request++) {
+      assertEquals("body", trusting.send(url("https://my_host/"), Map.of(), null).body());
+    }
     assertTrue(head.get().startsWith("CONNECT my_host:443 "), head.get());
 
     var unused = serve(tunnel);
@@ -246,5 +259,95 @@ class BlockingHttpClientTest {
     }
     assertTrue(head.get().startsWith("DELETE //a/../%2F HTTP/1.1\r\n"), head.get());
     assertTrue(head.get().contains("X-Reason: a   b\r\n"), head.get());
+  }
+
+  @Test
+  void reusesAConnectionUntilTheClientCloses() throws Exception {
+    String chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nb\r\n0\r\n\r\n";
+    var heads =
+        serve(
+            socket ->
+                respond(socket, chunked) + respond(socket, OK) + socket.getInputStream().read());
+    assertEquals("b", get(reusing));
+    assertEquals("body", get(reusing));
+    reusing.close();
+    assertTrue(heads.get(20, TimeUnit.SECONDS).endsWith("-1") && !heads.get().contains("close"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"closed", "reset", "unasked response", "closed in the request", "408"})
+  void replacesAnIdleConnectionThatTheServerGaveUp(String ending) throws Exception {
+    CompletableFuture<?> isIdle = new CompletableFuture<>();
+    CompletableFuture<?> hasEnded = new CompletableFuture<>();
+    Script first =
+        socket -> {
+          respond(socket, OK);
+          isIdle.join();
+          if (ending.equals("unasked response")) {
+            socket.getOutputStream().write(OK.getBytes(StandardCharsets.UTF_8));
+          } else if (ending.equals("reset")) {
+            socket.setSoLinger(true, 0);
+          } else if (!ending.equals("closed")) {
+            hasEnded.complete(null);
+            respond(socket, ending.equals("408") ? "HTTP/1.1 408 Timeout\r\n\r\n" : "");
+          }
+          return "";
+        };
+    var unused = serve(first).thenRun(() -> hasEnded.complete(null));
+    assertEquals("body", get(reusing));
+    isIdle.complete(null);
+    hasEnded.get();
+    var second = serve(socket -> respond(socket, OK.replace("body", "next")));
+    assertEquals("next", get(reusing));
+    second.get();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n",
+        "HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n",
+        "HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\nbeyond the limit"
+      })
+  void closesAConnectionThatCannotBeReused(String response) throws Exception {
+    var end = serve(socket -> respond(socket, response) + socket.getInputStream().read());
+    get(reusing);
+    assertTrue(end.get(20, TimeUnit.SECONDS).endsWith("-1"));
+  }
+
+  @Test
+  void idleConnectionsAreBoundedAndKeptApartByOrigin() throws Exception {
+    var older = new KeepAlivePool.Connection("http://a", new Socket(), new Socket());
+    var newer = new KeepAlivePool.Connection("https://a", new Socket(), new Socket());
+    KeepAlivePool small = new KeepAlivePool(1, 600_000);
+    small.add(older);
+    small.add(newer);
+    assertTrue(older.tcp().isClosed());
+    assertNull(small.take("http://a"));
+    assertEquals(newer, small.take("https://a"));
+
+    KeepAlivePool brief = new KeepAlivePool(1, 1);
+    brief.add(newer);
+    Await.until("the idle connection to close", Duration.ofSeconds(30), newer.tcp()::isClosed);
+    assertNull(brief.take("https://a"));
+  }
+
+  @Test
+  void readTimeoutAppliesAlone() {
+    assertThrows(
+        SocketTimeoutException.class,
+        () -> get(new BlockingHttpClient(null, Timeouts.of(600_000, 50), 10, 1)));
+  }
+
+  @Test
+  void silentOrRefusingAddressDoesNotHideTheNext() throws Exception {
+    var refusing = new InetSocketAddress(server.getInetAddress(), FreePorts.free());
+    var serving = (InetSocketAddress) server.getLocalSocketAddress();
+    try (SilentAddress silent = new SilentAddress();
+        Socket socket =
+            new RequestSocket()
+                .connect(List.of(silent.address(), refusing, serving), Proxy.NO_PROXY, 600_000)) {
+      assertEquals(serving, socket.getRemoteSocketAddress());
+    }
   }
 }

@@ -7,6 +7,7 @@ import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.BlockingHttpClient.Response;
+import io.castellan.server.http.BlockingHttpClient.Timeouts;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
@@ -29,8 +30,8 @@ import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An http, https or file URL of an identity provider. Requests block, and are bounded in time and
- * size. Thread-safe.
+ * An http, https or file URL of an identity provider. Requests block, reuse connections, and are
+ * bounded in time and size. Thread-safe.
  */
 final class IdentityProviderEndpoint {
   static final int MAX_RESPONSE_BYTES = 1 << 20;
@@ -71,8 +72,8 @@ final class IdentityProviderEndpoint {
    * @param jaas the JAAS section whose {@code ssl.*} options configure https, as in Apache Kafka
    * @throws ConfigException if those options are invalid
    */
-  IdentityProviderEndpoint(URI url, JaasSection jaas, long timeoutMs) {
-    this(url, JaasOptions.of(jaas), timeoutMs, true);
+  IdentityProviderEndpoint(URI url, JaasSection jaas, Timeouts timeouts) {
+    this(url, JaasOptions.of(jaas), timeouts, true);
   }
 
   /**
@@ -81,7 +82,7 @@ final class IdentityProviderEndpoint {
    * @param sendsAccept whether requests have an Accept header, which some providers refuse
    */
   IdentityProviderEndpoint(
-      URI url, Map<String, String> options, long timeoutMs, boolean sendsAccept) {
+      URI url, Map<String, String> options, Timeouts timeouts, boolean sendsAccept) {
     this.url = url;
     this.sendsAccept = sendsAccept;
     TlsContext tls = null;
@@ -93,7 +94,7 @@ final class IdentityProviderEndpoint {
         throw new ConfigException("Invalid option in sasl.jaas.config: " + e.getMessage());
       }
     }
-    this.http = new BlockingHttpClient(tls, timeoutMs, MAX_RESPONSE_BYTES);
+    this.http = new BlockingHttpClient(tls, timeouts, MAX_RESPONSE_BYTES, StrimziMechanism.WORKERS);
   }
 
   boolean isFile() {

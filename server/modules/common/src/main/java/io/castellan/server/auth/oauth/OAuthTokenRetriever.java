@@ -4,6 +4,7 @@ import io.castellan.server.auth.JaasSection;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.OAuthLoginSettings;
 import io.castellan.server.http.AuthorizationHeader;
+import io.castellan.server.http.BlockingHttpClient.Timeouts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -30,7 +31,9 @@ final class OAuthTokenRetriever implements AccessToken.Source {
   OAuthTokenRetriever(URI url, OAuthLoginSettings settings, JaasSection jaas, InstantSource clock) {
     this.clock = clock;
 
-    this.endpoint = new IdentityProviderEndpoint(url, jaas, settings.timeoutMs());
+    this.endpoint =
+        new IdentityProviderEndpoint(
+            url, jaas, Timeouts.of(settings.connectTimeoutMs(), settings.readTimeoutMs()));
     OAuthLoginSettings.Client client = settings.client();
     String id = configOrOption(client.id(), jaas, "clientId");
     String secret = configOrOption(client.secret(), jaas, "clientSecret");

@@ -4,6 +4,7 @@ import io.castellan.server.auth.JaasSection;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.JwtValidationSettings;
 import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.http.BlockingHttpClient.Timeouts;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
@@ -83,7 +84,7 @@ final class RefreshingJwks {
   RefreshingJwks(JwtValidationSettings settings, JaasSection jaas, InstantSource clock)
       throws IOException {
     this(
-        new IdentityProviderEndpoint(settings.jwksUrl(), jaas, FETCH_TIMEOUT_MS),
+        new IdentityProviderEndpoint(settings.jwksUrl(), jaas, Timeouts.total(FETCH_TIMEOUT_MS)),
         () -> null,
         new Policy(
             JwtValidationSettings.JWKS_URL,

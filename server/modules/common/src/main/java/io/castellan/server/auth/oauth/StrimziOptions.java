@@ -7,6 +7,7 @@ import io.castellan.server.auth.oauth.IdentityProviderEndpoint.PermanentFailure;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.http.AuthorizationHeader;
+import io.castellan.server.http.BlockingHttpClient.Timeouts;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.URI;
@@ -170,11 +171,9 @@ final class StrimziOptions {
     return () -> header;
   }
 
-  /** Returns the time limit of one request. */
-  private long timeoutMs() {
-    int connect = number("oauth.connect.timeout.seconds", 0);
-    int read = number("oauth.read.timeout.seconds", 0);
-    return 1000L * (connect > 0 ? connect : 60) + 1000L * (read > 0 ? read : 60);
+  private long timeoutMs(String name) {
+    int seconds = number(name, 0);
+    return 1000L * (seconds > 0 ? seconds : 60);
   }
 
   /** Returns the endpoint whose URL is in an option, or null if that is not set. */
@@ -187,7 +186,12 @@ final class StrimziOptions {
       URI url = new URI(text.trim());
       if (String.valueOf(url.getScheme()).matches("(?i)https?") && HttpUrl.of(url) != null) {
         return new IdentityProviderEndpoint(
-            url, tlsKeys(), timeoutMs(), flag("oauth.include.accept.header", true));
+            url,
+            tlsKeys(),
+            Timeouts.of(
+                timeoutMs("oauth.connect.timeout.seconds"),
+                timeoutMs("oauth.read.timeout.seconds")),
+            flag("oauth.include.accept.header", true));
       }
     } catch (URISyntaxException e) {
       // Its message quotes the URL, which may contain a password.

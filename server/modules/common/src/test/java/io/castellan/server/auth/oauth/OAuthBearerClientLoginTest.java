@@ -11,6 +11,7 @@ import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.auth.SaslServerExchange;
 import io.castellan.server.config.OAuthLoginSettings;
 import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.http.SilentAddress;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -28,11 +29,16 @@ class OAuthBearerClientLoginTest {
   private final InstantSource clock = () -> Instant.ofEpochMilli(nowMs.get());
 
   private static OAuthLoginSettings settings(String url) {
+    return settings(url, 60_000, new RetryBackoff(100, 10_000));
+  }
+
+  private static OAuthLoginSettings settings(String url, long connectMs, RetryBackoff backoff) {
     return new OAuthLoginSettings(
         URI.create(url),
         new OAuthLoginSettings.Client("", "", "", false),
+        connectMs,
         60_000,
-        new RetryBackoff(100, 10_000),
+        backoff,
         new OAuthLoginSettings.Refresh(0.8, 0, 60_000, 300_000));
   }
 
@@ -131,5 +137,15 @@ class OAuthBearerClientLoginTest {
     assertTrue(client.isComplete());
     assertEquals("broker", server.authorizationId());
     assertEquals(3_600_000, server.lifetimeMs());
+  }
+
+  @Test
+  void connectTimeoutAppliesAlone() throws Exception {
+    try (SilentAddress silent = new SilentAddress()) {
+      var settings = settings(silent.url(), 50, new RetryBackoff(1, 1));
+      var tokens = new AccessTokenCache(settings, jaas("clientId=a clientSecret=b"), clock);
+      String failure = assertThrows(IOException.class, tokens::get).toString();
+      assertTrue(failure.contains("no connection within 50 ms"), failure);
+    }
   }
 }

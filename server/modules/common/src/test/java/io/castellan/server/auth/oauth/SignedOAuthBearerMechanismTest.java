@@ -17,6 +17,7 @@ import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.JwtValidationSettings;
+import io.castellan.server.http.BlockingHttpClient.Timeouts;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.castellan.testing.Await;
 import java.io.IOException;
@@ -306,7 +307,10 @@ class SignedOAuthBearerMechanismTest {
     provider.jwks = "\uFEFF" + keys;
     JaasSection jaas = JaasSection.parse("KafkaServer", "Module required;");
     assertEquals(
-        keys, new IdentityProviderEndpoint(URI.create(provider.url("/moved")), jaas, 60_000).get());
+        keys,
+        new IdentityProviderEndpoint(
+                URI.create(provider.url("/moved")), jaas, Timeouts.total(60_000))
+            .get());
   }
 
   @Test
@@ -316,7 +320,7 @@ class SignedOAuthBearerMechanismTest {
           new IdentityProviderEndpoint(
               URI.create("http://127.0.0.1:" + silent.getLocalPort()),
               JaasSection.parse("KafkaServer", "Module required;"),
-              50);
+              Timeouts.total(50));
       assertThrows(IOException.class, endpoint::get);
     }
   }

@@ -12,6 +12,7 @@ import io.castellan.server.auth.JaasSection;
 import io.castellan.server.auth.PlainSaslMechanism;
 import io.castellan.server.auth.SaslServerExchange;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.http.SilentAddress;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
@@ -269,5 +270,25 @@ class StrimziMechanismTest {
     provider.setTokenLifetimeSeconds("pod", 10);
     Files.writeString(file, provider.token("pod"));
     assertEquals(nowMs.get() + 10_000, login.get().expiresMs());
+  }
+
+  @Test
+  void introspectionReusesItsConnection() throws Exception {
+    StrimziMechanism mechanism =
+        plain("jwks.endpoint.uri= introspection.endpoint.uri=" + provider.url("/introspect"));
+    for (int login = 0; login < 3; login++) {
+      assertEquals("ann", logIn(mechanism, "ann", "$accessToken:opaque"));
+    }
+    assertEquals(1, provider.introspectionClients.size());
+  }
+
+  @Test
+  void connectTimeoutAppliesAlone() throws Exception {
+    try (SilentAddress silent = new SilentAddress()) {
+      String refusal =
+          logIn(
+              plain("connect.timeout.seconds=1 token.endpoint.uri=" + silent.url()), "ann", SECRET);
+      assertTrue(refusal.contains("no connection within 1000 ms"), refusal);
+    }
   }
 }

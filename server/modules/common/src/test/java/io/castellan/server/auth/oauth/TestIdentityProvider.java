@@ -11,6 +11,7 @@ import java.security.Key;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jose4j.jwa.AlgorithmConstraints;
@@ -31,6 +32,7 @@ public final class TestIdentityProvider implements AutoCloseable {
   public static final String SECRET = "client-secret";
   public static final String APACHE = "org.apache.kafka.common.security.oauthbearer.";
 
+  final Set<InetSocketAddress> introspectionClients = ConcurrentHashMap.newKeySet();
   final AtomicInteger jwksRequests = new AtomicInteger();
   private final Map<String, AtomicInteger> tokenRequests = new ConcurrentHashMap<>();
   private final HttpServer server;
@@ -57,6 +59,15 @@ public final class TestIdentityProvider implements AutoCloseable {
           respond(exchange, code, body);
         });
     server.createContext("/token", this::issueToken);
+    server.createContext(
+        "/introspect",
+        exchange -> {
+          introspectionClients.add(exchange.getRemoteAddress());
+          exchange.getRequestBody().readAllBytes();
+          JwtClaims claims = claims("ann");
+          claims.setClaim("active", true);
+          respond(exchange, status, claims.toJson());
+        });
     server.createContext(
         "/moved",
         exchange -> {
