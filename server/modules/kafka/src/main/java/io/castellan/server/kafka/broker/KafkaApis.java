@@ -264,7 +264,8 @@ public final class KafkaApis {
     registry.register(Heartbeat.Request.class, new HeartbeatHandler(groups));
     registry.register(LeaveGroup.Request.class, new LeaveGroupHandler(groups));
     registry.register(ListGroups.Request.class, new ListGroupsHandler(groups));
-    registry.register(DescribeGroups.Request.class, new DescribeGroupsHandler(groups));
+    registry.register(
+        DescribeGroups.Request.class, new DescribeGroupsHandler(groups, config.kraft() != null));
     registry.register(DeleteGroups.Request.class, new DeleteGroupsHandler(groups));
     LegacyZkOffsetStorage zkOffsets = store.offsets();
     registry.register(

@@ -17,8 +17,15 @@ public enum ResourceType {
       KafkaAclOperation.ALTER,
       KafkaAclOperation.DESCRIBE_CONFIGS,
       KafkaAclOperation.ALTER_CONFIGS),
-  /** A consumer group. */
-  GROUP(3, "Group", KafkaAclOperation.READ, KafkaAclOperation.DESCRIBE, KafkaAclOperation.DELETE),
+  /** A group of any type. */
+  GROUP(
+      3,
+      "Group",
+      KafkaAclOperation.READ,
+      KafkaAclOperation.DESCRIBE,
+      KafkaAclOperation.DELETE,
+      KafkaAclOperation.DESCRIBE_CONFIGS,
+      KafkaAclOperation.ALTER_CONFIGS),
   /** The cluster, which is a single resource. */
   CLUSTER(
       4,

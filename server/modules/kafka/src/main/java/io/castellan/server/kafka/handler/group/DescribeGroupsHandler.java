@@ -15,6 +15,7 @@ import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,11 +28,16 @@ import org.jspecify.annotations.Nullable;
 public final class DescribeGroupsHandler
     implements KafkaApiHandler<DescribeGroups.Request, DescribeGroups.Response> {
   private static final int NOT_FOUND_SINCE = 6;
+  private static final int CONFIG_OPERATIONS =
+      (1 << KafkaAclOperation.DESCRIBE_CONFIGS.code())
+          | (1 << KafkaAclOperation.ALTER_CONFIGS.code());
 
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
+  private final boolean kraft;
 
-  public DescribeGroupsHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
+  public DescribeGroupsHandler(CoordinatorRouter<GroupCoordinatorShard> groups, boolean kraft) {
     this.groups = groups;
+    this.kraft = kraft;
   }
 
   @Override
@@ -40,6 +46,8 @@ public final class DescribeGroupsHandler
       DescribeGroups.Request request,
       KafkaRequestResponder<DescribeGroups.Response> responder) {
     boolean reportsNotFound = context.version() >= NOT_FOUND_SINCE;
+    // ZooKeeper mode answers the versions of Apache Kafka 3.9 as it does, without group configs.
+    int hidden = kraft || reportsNotFound ? 0 : CONFIG_OPERATIONS;
     GroupDescriber.describeAll(
         context,
         request.groups(),
@@ -51,7 +59,8 @@ public final class DescribeGroupsHandler
                 (shard, nowMs, out) ->
                     out.respond(
                         callback,
-                        describe(groupId, shard.group(groupId), reportsNotFound, operations)),
+                        describe(
+                            groupId, shard.group(groupId), reportsNotFound, operations & ~hidden)),
                 error -> callback.accept(errorResult(groupId, error))),
         all -> responder.send(new DescribeGroups.Response(0, all)));
   }
