@@ -45,9 +45,7 @@ public final class CostLimitedRegex {
 
   /** Compiles an expression, or returns null if it is invalid or too large. */
   public static @Nullable CostLimitedRegex compile(String regex) {
-    if (estimateProgramSize(regex) > MAX_PROGRAM_SIZE
-        || regex.chars().filter(c -> c == '(').count() > MAX_GROUPS
-        || (IGNORES_CASE.matcher(regex).find() && hasUnfoldable(regex))) {
+    if (exceedsLimits(regex)) {
       return null;
     }
     try {
@@ -61,6 +59,29 @@ public final class CostLimitedRegex {
       // group count do not prevent.
       return null;
     }
+  }
+
+  /** Returns why {@link #compile} rejects the expression, or null if it does not. */
+  public static @Nullable String validationError(String regex) {
+    if (compile(regex) != null) {
+      return null;
+    }
+    try {
+      if (!exceedsLimits(regex)) {
+        Pattern.compile(regex);
+      }
+    } catch (PatternSyntaxException e) {
+      return e.getDescription();
+    } catch (StackOverflowError e) {
+      return "it is nested too deeply";
+    }
+    return "it exceeds the limits on length, groups, repetitions or case folding";
+  }
+
+  private static boolean exceedsLimits(String regex) {
+    return estimateProgramSize(regex) > MAX_PROGRAM_SIZE
+        || regex.chars().filter(c -> c == '(').count() > MAX_GROUPS
+        || (IGNORES_CASE.matcher(regex).find() && hasUnfoldable(regex));
   }
 
   /** Returns whether the expression matches the whole text. */

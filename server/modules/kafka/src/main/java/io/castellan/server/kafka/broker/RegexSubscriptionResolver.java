@@ -64,8 +64,8 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
   }
 
   @Override
-  public boolean isValid(String regex) {
-    return CostLimitedRegex.compile(regex) != null;
+  public @Nullable String validationError(String regex) {
+    return CostLimitedRegex.validationError(regex);
   }
 
   @Override

@@ -44,6 +44,12 @@ public final class ClassicGroupRequestRouter {
           ClassicJoinGroupResult.forError(ErrorCode.INVALID_GROUP_ID, request.memberId()));
       return;
     }
+    if (!groups.classicFactory().options().allowsSessionTimeout(request.sessionTimeoutMs())) {
+      out.respond(
+          callback,
+          ClassicJoinGroupResult.forError(ErrorCode.INVALID_SESSION_TIMEOUT, request.memberId()));
+      return;
+    }
     boolean groupExisted = groups.get(groupId) != null;
     if (!groupExisted && !request.memberId().isEmpty()) {
       out.respond(

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import java.nio.ByteBuffer;
@@ -107,7 +108,9 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
    *
    * @param type the class that implements the group type
    * @param createIfAbsent whether to create the group if it does not exist or holds only offsets
-   * @param onError called instead of the action if no group of this type exists or can be created
+   * @param onError called instead of the action if no group of this type exists or can be created.
+   *     If no group has the id, {@code GROUP_ID_NOT_FOUND} has no message, because each API words
+   *     it differently.
    */
   public <G extends ModernGroup<?, ?>> void withGroup(
       String groupId,
@@ -115,7 +118,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       Class<G> type,
       boolean createIfAbsent,
       GroupAction<G> action,
-      Consumer<ErrorCode> onError,
+      Consumer<GroupException> onError,
       long nowMs,
       CoordinatorResult out) {
     GroupAndCommittedOffsets existing = groups.get(groupId);
@@ -125,33 +128,24 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       return;
     }
     Group previous = existing == null ? null : existing.group;
-    ErrorCode error = createIfAbsent ? creationCheck.get() : ErrorCode.GROUP_ID_NOT_FOUND;
-    if (error != ErrorCode.NONE) {
-      onError.accept(error);
+    if (!createIfAbsent) {
+      onError.accept(
+          previous == null
+              ? new GroupException(ErrorCode.GROUP_ID_NOT_FOUND)
+              : GroupException.otherType(groupId, kind));
       return;
     }
-    G group = type.cast(groups.create(groupId, kind));
-    // An empty classic group can be replaced even if it has pending member ids, which were issued
-    // but not yet used to join. Clients can still use those ids to join the replacing group.
-    boolean replaceable =
-        previous != null
-            && previous.isEmpty()
-            && (previous.kind() == GroupKind.CLASSIC || !previous.hasPendingMembers());
-    if (previous != null && replaceable) {
-      // When replacing a classic group, write tombstones for every record that could exist under
-      // its id. The log may still hold a record that a previous coordinator failed to delete.
-      group.replace(
-          previous instanceof ClassicGroup classic
-              ? classic.allTombstones()
-              : previous.tombstones());
-    } else if (previous != null && !group.upgradeFrom(previous, nowMs, out)) {
-      onError.accept(ErrorCode.GROUP_ID_NOT_FOUND);
+    G group;
+    try {
+      group = type.cast(create(groupId, kind, existing, nowMs, out));
+    } catch (GroupException refusal) {
+      onError.accept(refusal);
       return;
     }
     GroupAndCommittedOffsets entry = groups.put(group);
     if (previous == null && !stateBudget.admitsState(entry, 0)) {
       groups.remove(entry);
-      onError.accept(ErrorCode.GROUP_MAX_SIZE_REACHED);
+      onError.accept(new GroupException(ErrorCode.GROUP_MAX_SIZE_REACHED, Group.NO_ROOM));
       return;
     }
     action.run(group);
@@ -164,6 +158,39 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       }
     }
     groups.schedule(entry);
+  }
+
+  /** Creates a group that succeeds the existing one of another type, if there is one. */
+  private ModernGroup<?, ?> create(
+      String groupId,
+      GroupKind kind,
+      @Nullable GroupAndCommittedOffsets existing,
+      long nowMs,
+      CoordinatorResult out)
+      throws GroupException {
+    ErrorCode error = creationCheck.get();
+    if (error != ErrorCode.NONE) {
+      throw new GroupException(error);
+    }
+    ModernGroup<?, ?> group = groups.create(groupId, kind);
+    if (existing == null) {
+      return group;
+    }
+    if (kind == GroupKind.SHARE && !existing.offsets.isEmpty()) {
+      // The share group would lock the stopped consumers out, and let their offsets expire.
+      throw GroupException.otherType(groupId, kind);
+    }
+    Group previous = existing.group;
+    if (previous.isEmpty() && previous instanceof ClassicGroup empty) {
+      // Member ids that it has issued can still be used to join the new group. All possible
+      // tombstones are written, because an earlier coordinator may have failed to delete a record.
+      group.replace(empty.allTombstones());
+    } else if (previous.isEmpty() && !previous.hasPendingMembers()) {
+      group.replace(previous.tombstones());
+    } else {
+      group.upgradeFrom(previous, nowMs, out);
+    }
+    return group;
   }
 
   /** Returns whether a group of any type, or committed offsets, exist under the group id. */

@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -23,6 +22,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RegexSubscriptionResolverTest {
+  private static final String TOO_COSTLY =
+      "it exceeds the limits on length, groups, repetitions or case folding";
+
   private static final int LANE_STACK_BYTES = 512 * 1024;
 
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -60,11 +62,11 @@ class RegexSubscriptionResolverTest {
   @Test
   void rejectsInvalidAndOversizedRegexes() {
     RegexSubscriptionResolver resolver = resolverFor();
-    assertTrue(resolver.isValid("orders-(eu|us)-\\d{1,4}"));
-    assertFalse(resolver.isValid("(["));
-    assertFalse(resolver.isValid("(((a{100}){100}){100}){100}"));
-    assertFalse(resolver.isValid("a{99999999999999999999}"));
-    assertFalse(resolver.isValid("a".repeat(40_000)));
+    assertNull(resolver.validationError("orders-(eu|us)-\\d{1,4}"));
+    assertEquals("missing closing ]", resolver.validationError("(["));
+    assertEquals(TOO_COSTLY, resolver.validationError("(((a{100}){100}){100}){100}"));
+    assertEquals(TOO_COSTLY, resolver.validationError("a{99999999999999999999}"));
+    assertEquals(TOO_COSTLY, resolver.validationError("a".repeat(40_000)));
   }
 
   /**
@@ -80,10 +82,12 @@ class RegexSubscriptionResolverTest {
             null,
             () -> {
               for (int depth : new int[] {100, 200, 16_000}) {
-                valid.add(resolver.isValid("(".repeat(depth) + "a" + ")".repeat(depth)));
+                valid.add(
+                    resolver.validationError("(".repeat(depth) + "a" + ")".repeat(depth)) == null);
               }
-              valid.add(resolver.isValid("(".repeat(40) + "a{0,249}" + ")".repeat(40)));
-              valid.add(resolver.isValid("a{0,900}"));
+              valid.add(
+                  resolver.validationError("(".repeat(40) + "a{0,249}" + ")".repeat(40)) == null);
+              valid.add(resolver.validationError("a{0,900}") == null);
             },
             "lane",
             LANE_STACK_BYTES);
@@ -116,7 +120,9 @@ class RegexSubscriptionResolverTest {
         new Thread(
             null,
             () -> {
-              regexes.stream().filter(resolver::isValid).forEach(valid::add);
+              regexes.stream()
+                  .filter(regex -> resolver.validationError(regex) == null)
+                  .forEach(valid::add);
               resolver.resolve("g", Set.copyOf(valid), topic -> true);
               while (!tasks.isEmpty()) {
                 tasks.remove().run();

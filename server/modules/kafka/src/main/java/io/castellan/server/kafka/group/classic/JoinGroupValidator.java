@@ -12,8 +12,7 @@ final class JoinGroupValidator {
       GroupCoordinatorOptions options,
       ClassicGroupMetadata group) {
     ClassicGroupMembers members = group.members;
-    if (request.sessionTimeoutMs() < options.minSessionTimeoutMs()
-        || request.sessionTimeoutMs() > options.maxSessionTimeoutMs()) {
+    if (!options.allowsSessionTimeout(request.sessionTimeoutMs())) {
       return ErrorCode.INVALID_SESSION_TIMEOUT;
     }
     if (!acceptsMember(request, options.maxMembers(), group)) {

@@ -23,7 +23,7 @@ public final class GroupAppendErrorMapper {
   public static ErrorCode forClassicGroup(ErrorCode appendError) {
     return switch (appendError) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_FETCH_SIZE ->
-          ErrorCode.UNKNOWN_SERVER_ERROR;
+          ErrorCode.MESSAGE_TOO_LARGE;
       case REQUEST_TIMED_OUT -> ErrorCode.REBALANCE_IN_PROGRESS;
       default -> mapCommonError(appendError);
     };
@@ -37,7 +37,7 @@ public final class GroupAppendErrorMapper {
   public static ErrorCode forModernGroup(ErrorCode appendError) {
     return switch (appendError) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE, INVALID_FETCH_SIZE ->
-          ErrorCode.UNKNOWN_SERVER_ERROR;
+          ErrorCode.MESSAGE_TOO_LARGE;
       case REQUEST_TIMED_OUT -> ErrorCode.COORDINATOR_NOT_AVAILABLE;
       default -> mapCommonError(appendError);
     };

@@ -16,4 +16,9 @@ public record GroupCoordinatorOptions(
     int initialRebalanceDelayMs,
     int maxMembers,
     int maxOffsetMetadataBytes,
-    long offsetsRetentionMs) {}
+    long offsetsRetentionMs) {
+
+  public boolean allowsSessionTimeout(int timeoutMs) {
+    return timeoutMs >= minSessionTimeoutMs && timeoutMs <= maxSessionTimeoutMs;
+  }
+}

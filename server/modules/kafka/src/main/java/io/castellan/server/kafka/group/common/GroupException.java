@@ -19,9 +19,16 @@ public final class GroupException extends Exception {
     this.code = code;
   }
 
-  public static GroupException unknownMember(String memberId) {
+  public static GroupException otherType(String groupId, GroupKind expected) {
     return new GroupException(
-        ErrorCode.UNKNOWN_MEMBER_ID, "Member " + memberId + " is not a member of the group.");
+        ErrorCode.GROUP_ID_NOT_FOUND,
+        "Group " + groupId + " is not a " + expected.text() + " group.");
+  }
+
+  public static GroupException cannotUpgrade(String groupId, String cause) {
+    return new GroupException(
+        ErrorCode.GROUP_ID_NOT_FOUND,
+        "Cannot upgrade classic group " + groupId + " to consumer group because " + cause + ".");
   }
 
   /** Returns a FENCED_MEMBER_EPOCH error, which makes the member rejoin. */

@@ -91,6 +91,11 @@ public final class GroupStateWriteQueue {
     this.afterWrite = afterWrite;
   }
 
+  /** Queues an operation to run just before the next submitted one, in the same log write. */
+  public void defer(GroupCoordinatorOperation operation) {
+    waiting.add(operation);
+  }
+
   /** Runs an operation now, or after the in-flight write completes. */
   public void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorResult out) {
     if (closeError != null) {

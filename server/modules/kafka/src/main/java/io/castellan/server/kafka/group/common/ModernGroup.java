@@ -246,6 +246,31 @@ public abstract class ModernGroup<M, E> implements Group {
     return instanceId == null ? null : idsByInstance.get(instanceId);
   }
 
+  /** Checks that a request comes from a member, and for a static member from its latest id. */
+  public void validateIdentity(String memberId, @Nullable String instanceId) throws GroupException {
+    String currentId = instanceId == null ? memberId : staticMemberId(instanceId);
+    if (currentId == null) {
+      throw new GroupException(
+          ErrorCode.UNKNOWN_MEMBER_ID, "Instance id " + instanceId + " is unknown.");
+    }
+    if (!currentId.equals(memberId)) {
+      throw new GroupException(
+          ErrorCode.FENCED_INSTANCE_ID,
+          String.format(
+              "Static member %s with instance id %s was fenced by member %s.",
+              memberId, instanceId, currentId));
+    }
+    if (!hasMember(memberId)) {
+      throw unknownMember(memberId);
+    }
+  }
+
+  public GroupException unknownMember(String memberId) {
+    return new GroupException(
+        ErrorCode.UNKNOWN_MEMBER_ID,
+        "Member " + memberId + " is not a member of group " + id + ".");
+  }
+
   /** Rejects a new member if the group is full. */
   public void checkSize(int maxSize) throws GroupException {
     if (size() >= maxSize) {
@@ -528,12 +553,13 @@ public abstract class ModernGroup<M, E> implements Group {
   }
 
   /**
-   * Tries an online upgrade: takes over the members of a non-empty group of another type with the
-   * same id.
+   * Starts an online upgrade: closes a non-empty group of another type with the same id, and takes
+   * over its members. The caller must then submit the joining member's heartbeat, which shares the
+   * upgrade's log write.
    *
-   * @return whether the upgrade started, in which case the other group is closed
+   * @throws GroupException with the reason why the other group stays as it is
    */
-  public boolean upgradeFrom(Group previous, long nowMs, CoordinatorResult out) {
-    return false;
+  public void upgradeFrom(Group previous, long nowMs, CoordinatorResult out) throws GroupException {
+    throw GroupException.otherType(id, kind());
   }
 }

@@ -7,6 +7,7 @@ import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Upgrades a classic group to a consumer group online. Members keep their partitions, and the
@@ -35,12 +35,13 @@ record ClassicGroupUpgradeOperation(
    * Creates the operation that upgrades a classic group to a consumer group.
    *
    * @param onFailure restores the classic group
-   * @return null if a subscription or assignment cannot be parsed, or if an assignment has user
-   *     data, because a client-side assignor that relies on user data cannot be replaced by a
-   *     server-side one
+   * @throws GroupException if a subscription or assignment cannot be parsed, or if an assignment
+   *     has user data, because a client-side assignor that relies on user data cannot be replaced
+   *     by a server-side one
    */
-  static @Nullable ClassicGroupUpgradeOperation of(
-      PersistedClassicGroup classic, ConsumerGroup group, Consumer<CoordinatorResult> onFailure) {
+  static ClassicGroupUpgradeOperation of(
+      PersistedClassicGroup classic, ConsumerGroup group, Consumer<CoordinatorResult> onFailure)
+      throws GroupException {
     ClusterImage image = group.image();
     Map<String, ConsumerGroupMember> members = new HashMap<>();
     ClassicGroupPartitionOwners owners = new ClassicGroupPartitionOwners();
@@ -54,8 +55,15 @@ record ClassicGroupUpgradeOperation(
             ConsumerProtocolSerde.subscription(member.subscription());
         ConsumerProtocol.Assignment assignment =
             ConsumerProtocolSerde.assignment(member.assignment());
-        if (subscription == null || assignment == null || hasUserData(assignment)) {
-          return null;
+        if (subscription == null || assignment == null) {
+          throw GroupException.cannotUpgrade(
+              group.id(), "the embedded consumer protocol is malformed");
+        }
+        if (hasUserData(assignment)) {
+          throw GroupException.cannotUpgrade(
+              group.id(),
+              "an unsupported custom assignor is in use. Please refer to the documentation or"
+                  + " switch to a default assignor before re-attempting the upgrade");
         }
         members.put(member.memberId(), metadata(member, protocolName, subscription));
         owners.add(
@@ -102,6 +110,7 @@ record ClassicGroupUpgradeOperation(
         (memberId, member) -> {
           Set<TopicIdPartition> assignment = owned.getOrDefault(memberId, Set.of());
           group.members.put(memberId, member);
+          group.renewSession(memberId, nowMs);
           group.targetAssignments.put(memberId, assignment);
           group.currentAssignments.put(
               memberId,

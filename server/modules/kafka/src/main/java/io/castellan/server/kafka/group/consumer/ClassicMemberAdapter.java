@@ -15,6 +15,7 @@ import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,37 +50,67 @@ public final class ClassicMemberAdapter {
       out.respond(callback, ClassicJoinGroupResult.forError(ErrorCode.INVALID_REQUEST, ""));
       return;
     }
-    ConsumerProtocol.Subscription subscription =
-        request.protocolType().equals(group.protocolType()) && !request.protocols().isEmpty()
-            ? ConsumerProtocolSerde.subscription(request.protocols().get(0).metadata())
-            : null;
+    Function<GroupException, ClassicJoinGroupResult> refusal =
+        error -> ClassicJoinGroupResult.forError(error.code(), request.memberId());
+    try {
+      if (isNew && request.memberIdRequired() && request.instanceId() == null) {
+        validateJoin(request, memberId);
+        out.respond(
+            callback, ClassicJoinGroupResult.forError(ErrorCode.MEMBER_ID_REQUIRED, memberId));
+      } else {
+        group.submit(
+            new ClassicMemberJoinOperation(group, request, memberId, subscriptionOf(request)),
+            refusal,
+            callback,
+            nowMs,
+            out);
+      }
+    } catch (GroupException e) {
+      out.respond(callback, refusal.apply(e));
+    }
+  }
+
+  private static ConsumerProtocol.Subscription subscriptionOf(ClassicJoinGroupRequest request)
+      throws GroupException {
     if (request.protocols().stream().mapToLong(protocol -> protocol.metadata().size()).sum()
         > MAX_METADATA_BYTES) {
-      // Reject the join: the member's log record would be too large to append, and the failed
-      // append would also fail the other operations in its batch.
-      out.respond(
-          callback,
-          ClassicJoinGroupResult.forError(ErrorCode.UNKNOWN_SERVER_ERROR, request.memberId()));
-    } else if (subscription == null) {
-      out.respond(
-          callback,
-          ClassicJoinGroupResult.forError(
-              ErrorCode.INCONSISTENT_GROUP_PROTOCOL, request.memberId()));
-    } else if (isNew && request.memberIdRequired() && request.instanceId() == null) {
-      out.respond(
-          callback, ClassicJoinGroupResult.forError(ErrorCode.MEMBER_ID_REQUIRED, memberId));
-    } else {
-      group.submit(
-          new ClassicMemberJoinOperation(group, request, memberId, subscription),
-          error -> ClassicJoinGroupResult.forError(error.code(), request.memberId()),
-          callback,
-          nowMs,
-          out);
+      // The append of the member's record would fail, and with it the other operations in its
+      // batch.
+      throw new GroupException(ErrorCode.MESSAGE_TOO_LARGE);
+    }
+    ConsumerProtocol.Subscription subscription =
+        request.protocols().isEmpty()
+            ? null
+            : ConsumerProtocolSerde.subscription(request.protocols().get(0).metadata());
+    if (subscription == null) {
+      throw new GroupException(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    }
+    return subscription;
+  }
+
+  /** Checks that the group, as it is now, admits the member. */
+  void validateJoin(ClassicJoinGroupRequest request, String memberId) throws GroupException {
+    ConsumerGroupBrokerConfig options = group.context.options();
+    // With migration disabled, the protocols cannot be mixed, as in Apache Kafka 4.4.
+    boolean acceptsClassic =
+        options.migration() != ConsumerGroupBrokerConfig.MigrationPolicy.DISABLED
+            || group.isEmpty();
+    if (!acceptsClassic
+        || !request.protocolType().equals(group.protocolType())
+        || !supportsProtocols(request)) {
+      throw new GroupException(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    }
+    String staticId = group.staticMemberId(request.instanceId());
+    if (staticId != null && !request.memberId().isEmpty() && !staticId.equals(memberId)) {
+      throw new GroupException(ErrorCode.FENCED_INSTANCE_ID);
+    }
+    if (staticId == null && !group.hasMember(memberId)) {
+      group.checkSize(options.maxMembers());
     }
   }
 
   /** Returns whether the request has a protocol that all other classic members support. */
-  boolean supportsProtocols(ClassicJoinGroupRequest request) {
+  private boolean supportsProtocols(ClassicJoinGroupRequest request) {
     ConsumerGroupMember.ClassicMetadata existing = group.classicMetadata(request.memberId());
     Set<String> existingProtocols = existing == null ? Set.of() : existing.protocolNames();
     int otherMemberCount = group.index.classicCount() - (existing == null ? 0 : 1);

@@ -10,7 +10,6 @@ import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles a JoinGroup request to a consumer group. The response does not wait for other members. It
@@ -29,7 +28,7 @@ record ClassicMemberJoinOperation(
   public ModernGroup.Reply<ClassicJoinGroupResult> apply(long nowMs) throws GroupException {
     String instanceId = request.instanceId();
     String staticId = group.staticMemberId(instanceId);
-    validate(staticId);
+    group.classicMembers().validateJoin(request, memberId);
     ConsumerGroupMember after =
         new ConsumerGroupMember(
             instanceId,
@@ -51,28 +50,11 @@ record ClassicMemberJoinOperation(
     return () -> reconcile(subscriptionChanged, nowMs);
   }
 
-  private void validate(@Nullable String staticId) throws GroupException {
-    ConsumerGroupBrokerConfig options = group.context.options();
-    // With migration disabled, the protocols cannot be mixed, as in Apache Kafka 4.4.
-    boolean acceptsClassic =
-        options.migration() != ConsumerGroupBrokerConfig.MigrationPolicy.DISABLED
-            || group.isEmpty();
-    if (!acceptsClassic || !group.classicMembers().supportsProtocols(request)) {
-      throw new GroupException(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
-    }
-    if (staticId != null && !request.memberId().isEmpty() && !staticId.equals(memberId)) {
-      throw new GroupException(ErrorCode.FENCED_INSTANCE_ID);
-    }
-    if (staticId == null && !group.hasMember(memberId)) {
-      group.checkSize(options.maxMembers());
-    }
-  }
-
   private ClassicJoinGroupResult reconcile(boolean subscriptionChanged, long nowMs)
       throws GroupException {
     ConsumerGroupMember member = group.members.get(memberId);
     if (member == null) {
-      throw GroupException.unknownMember(memberId);
+      throw group.unknownMember(memberId);
     }
     Set<TopicIdPartition> owned =
         ConsumerProtocolSerde.toTopicIdPartitions(subscription.ownedPartitions(), group.image());

@@ -134,21 +134,6 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
 
   // ---- members of both protocols ----
 
-  /** Checks that a request comes from a member, and for a static member from its latest id. */
-  void validateIdentity(String memberId, @Nullable String instanceId) throws GroupException {
-    String currentId = instanceId == null ? memberId : staticMemberId(instanceId);
-    if (currentId == null || !hasMember(currentId)) {
-      throw GroupException.unknownMember(memberId);
-    }
-    if (!currentId.equals(memberId)) {
-      throw new GroupException(
-          ErrorCode.FENCED_INSTANCE_ID,
-          String.format(
-              "Static member %s with instance id %s was fenced by another member.",
-              memberId, instanceId));
-    }
-  }
-
   /**
    * Makes room for a member's metadata. A static member that has a new id first gets its old
    * metadata and assignment under that id.
@@ -285,8 +270,8 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
   }
 
   @Override
-  public boolean upgradeFrom(Group previous, long nowMs, CoordinatorResult out) {
-    return migration.upgradeFrom(previous, nowMs, out);
+  public void upgradeFrom(Group previous, long nowMs, CoordinatorResult out) throws GroupException {
+    migration.upgradeFrom(previous, nowMs, out);
   }
 
   /** Returns the names of all topics subscribed to by name or by resolved regular expression. */

@@ -94,13 +94,12 @@ record ConsumerHeartbeatOperation(ConsumerGroup group, ConsumerHeartbeatRequest 
 
   private void validateEpoch() throws GroupException {
     MemberAssignment<TopicIdPartition> current = group.current(request.memberId());
-    if (current.mustRejoin(request.owned())
-        || !current.acceptsEpoch(request.epoch(), request.owned())) {
+    if (!current.acceptsEpoch(request.epoch(), request.owned())) {
+      throw GroupException.wrongEpoch(group.kind(), request.epoch(), current.epoch());
+    }
+    if (current.mustRejoin(request.owned())) {
       throw GroupException.fenced(
-          String.format(
-              "The consumer group member %s has epoch %s (expected: %s). The member must abandon"
-                  + " all its partitions and rejoin.",
-              request.memberId(), request.epoch(), current.epoch()));
+          "The consumer group member is in an unknown state. The member must abandon all its partitions and rejoin.");
     }
   }
 
@@ -132,7 +131,7 @@ record ConsumerHeartbeatOperation(ConsumerGroup group, ConsumerHeartbeatRequest 
     // with an error, because reconciling the member's assignment would add the member back to the
     // group.
     if (member == null || before.hasLeftTemporarily()) {
-      throw GroupException.unknownMember(memberId);
+      throw group.unknownMember(memberId);
     }
     MemberAssignment<TopicIdPartition> after =
         group.reconcile(memberId, member, request.owned(), subscriptionChanged);

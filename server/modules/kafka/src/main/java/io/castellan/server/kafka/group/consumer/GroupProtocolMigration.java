@@ -8,6 +8,7 @@ import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,26 +22,29 @@ import org.jspecify.annotations.Nullable;
  */
 record GroupProtocolMigration(ConsumerGroup group) {
   /** Starts an online upgrade; see {@link ModernGroup#upgradeFrom}. */
-  boolean upgradeFrom(Group previous, long nowMs, CoordinatorResult out) {
-    if (!(previous instanceof ClassicGroup classic)
-        || !group.context.options().migration().allowsUpgrade()
-        || !classic.protocolType().equals(group.protocolType())) {
-      return false;
+  void upgradeFrom(Group previous, long nowMs, CoordinatorResult out) throws GroupException {
+    if (!(previous instanceof ClassicGroup classic)) {
+      throw GroupException.otherType(group.id(), group.kind());
+    }
+    if (!group.context.options().migration().allowsUpgrade()) {
+      throw GroupException.cannotUpgrade(group.id(), "online upgrade is disabled");
+    }
+    if (!classic.protocolType().equals(group.protocolType())) {
+      throw GroupException.cannotUpgrade(
+          group.id(), "the group does not use the consumer embedded protocol");
     }
     PersistedClassicGroup stored = classic.describe();
-    ClassicGroupUpgradeOperation upgrade =
-        stored.members().size() > group.context.options().maxMembers()
-            ? null
-            : ClassicGroupUpgradeOperation.of(
-                stored, group, rejections -> revertUpgrade(stored, nowMs, rejections));
-    if (upgrade == null) {
-      return false;
+    if (stored.members().size() > group.context.options().maxMembers()) {
+      throw GroupException.cannotUpgrade(
+          group.id(), "the group size exceeds the consumer group maximum size");
     }
+    ClassicGroupUpgradeOperation upgrade =
+        ClassicGroupUpgradeOperation.of(
+            stored, group, rejections -> revertUpgrade(stored, nowMs, rejections));
     group.writeQueue.prependToNextWrite(classic.allTombstones());
     classic.close(ErrorCode.REBALANCE_IN_PROGRESS, nowMs, out);
-    group.writeQueue.submit(upgrade, nowMs, out);
-    group.onLoaded(nowMs, out);
-    return true;
+    // Together with the heartbeat that follows, so that the classic members rebalance only once.
+    group.writeQueue.defer(upgrade);
   }
 
   /**

@@ -84,10 +84,11 @@ final class RegexSubscriptionRefresher {
               + subscribed.size()
               + " distinct regular expressions.");
     }
-    if (!group.context.regexResolver().isValid(regex)) {
+    String error = group.context.regexResolver().validationError(regex);
+    if (error != null) {
       throw new GroupException(
           ErrorCode.INVALID_REGULAR_EXPRESSION,
-          "SubscribedTopicRegex `" + regex + "` is not a valid regular expression.");
+          "SubscribedTopicRegex `" + regex + "` is not a valid regular expression: " + error + ".");
     }
   }
 

@@ -2,14 +2,15 @@ package io.castellan.server.kafka.group.consumer;
 
 import java.util.Collection;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Resolves regular expressions to topic names asynchronously, and reports the result through {@link
  * ConsumerGroup#onRegexesResolved}.
  */
 public interface TopicRegexResolver {
-  /** Returns whether the regular expression is syntactically valid. */
-  boolean isValid(String regex);
+  /** Returns why the regular expression cannot be used, or null if it can. */
+  @Nullable String validationError(String regex);
 
   /**
    * Matches the regular expressions against all topics.

@@ -49,7 +49,7 @@ record ShareGroupHeartbeatOperation(ShareGroup group, ShareHeartbeatRequest requ
     int epoch = request.epoch();
     if (!group.hasMember(request.memberId())) {
       if (epoch != MemberAssignment.JOIN_EPOCH) {
-        throw GroupException.unknownMember(request.memberId());
+        throw group.unknownMember(request.memberId());
       }
       group.checkSize(group.context.maxMembers());
     }
@@ -64,7 +64,7 @@ record ShareGroupHeartbeatOperation(ShareGroup group, ShareHeartbeatRequest requ
     String memberId = request.memberId();
     if (!group.hasMember(memberId)) {
       // A later operation in the same write batch has removed the member from the group.
-      throw GroupException.unknownMember(memberId);
+      throw group.unknownMember(memberId);
     }
     MemberAssignment<TopicIdPartition> before = group.current(memberId);
     Set<TopicIdPartition> target = group.target(memberId);

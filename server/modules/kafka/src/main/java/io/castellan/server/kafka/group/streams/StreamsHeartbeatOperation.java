@@ -38,7 +38,7 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
   @Override
   public ModernGroup.Reply<StreamsHeartbeatResult> apply(long nowMs) throws GroupException {
     if (body.memberEpoch() < 0) {
-      validateIdentity();
+      group.validateIdentity(memberId, body.instanceId());
       noteShutdownRequest();
       group.leave(memberId, body.memberEpoch(), nowMs);
       return () -> StreamsHeartbeatResult.left(memberId, body.memberEpoch());
@@ -49,7 +49,7 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
     if (request.isJoin()) {
       validateJoin(oldId, options.maxSize());
     } else {
-      validateIdentity();
+      group.validateIdentity(memberId, body.instanceId());
       validateEpoch();
     }
     Topology topology = topology();
@@ -100,31 +100,6 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
     } else if (!group.hasMember(memberId)) {
       group.checkSize(maxSize);
     }
-  }
-
-  private void validateIdentity() throws GroupException {
-    String instanceId = body.instanceId();
-    String currentMemberId = instanceId == null ? memberId : group.staticMemberId(instanceId);
-    if (currentMemberId == null) {
-      throw new GroupException(
-          ErrorCode.UNKNOWN_MEMBER_ID, "Instance id " + instanceId + " is unknown.");
-    }
-    if (!currentMemberId.equals(memberId)) {
-      throw new GroupException(
-          ErrorCode.FENCED_INSTANCE_ID,
-          String.format(
-              "Static member %s with instance id %s was fenced by member %s.",
-              memberId, instanceId, currentMemberId));
-    }
-    if (!group.hasMember(memberId)) {
-      throw unknownMember();
-    }
-  }
-
-  private GroupException unknownMember() {
-    return new GroupException(
-        ErrorCode.UNKNOWN_MEMBER_ID,
-        "Member " + memberId + " is not a member of group " + group.id() + ".");
   }
 
   private void validateEpoch() throws GroupException {
@@ -249,7 +224,7 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
     if (member == null || before.hasLeftTemporarily()) {
       // The member was removed by another operation that is batched into the same log write as this
       // heartbeat.
-      throw unknownMember();
+      throw group.unknownMember(memberId);
     }
     Set<AssignedTask> target =
         group.assigner.isInInitialDelay(nowMs) ? Set.of() : group.target(memberId);

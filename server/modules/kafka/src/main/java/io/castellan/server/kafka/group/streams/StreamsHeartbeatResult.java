@@ -17,20 +17,16 @@ public record StreamsHeartbeatResult(
     List<ConfiguredTopology.InternalTopic> topicsToCreate) {
 
   public static StreamsHeartbeatResult forError(GroupException error) {
-    return withoutTasks(error.code(), error.getMessage(), "", 0, null);
+    return withoutTasks(error.code(), error.getMessage(), "", 0);
   }
 
   /** Returns the result for a member that has left the group. */
   static StreamsHeartbeatResult left(String memberId, int epoch) {
-    return withoutTasks(ErrorCode.NONE, null, memberId, epoch, List.of());
+    return withoutTasks(ErrorCode.NONE, null, memberId, epoch);
   }
 
   private static StreamsHeartbeatResult withoutTasks(
-      ErrorCode error,
-      @Nullable String message,
-      String memberId,
-      int epoch,
-      @Nullable List<StreamsGroupHeartbeat.Response.Status> statuses) {
+      ErrorCode error, @Nullable String message, String memberId, int epoch) {
     return new StreamsHeartbeatResult(
         new StreamsGroupHeartbeat.Response(
             0,
@@ -42,7 +38,7 @@ public record StreamsHeartbeatResult(
             0,
             0,
             -1,
-            statuses,
+            List.of(),
             null,
             null,
             null,

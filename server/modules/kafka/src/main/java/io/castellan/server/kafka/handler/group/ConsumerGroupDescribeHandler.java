@@ -62,18 +62,15 @@ public final class ConsumerGroupDescribeHandler
 
   private void describe(
       RequestContext context, String groupId, int operations, Consumer<DescribedGroup> callback) {
-    groups.submit(
+    groups.submitDescribe(
         groupId,
-        false,
         (group, nowMs, out) ->
             group.describe(
                 description -> callback.accept(encode(context, groupId, description, operations)),
                 error -> callback.accept(errorResult(groupId, error, null)),
                 nowMs,
                 out),
-        (error, isOtherType) ->
-            callback.accept(
-                errorResult(groupId, error, groups.message(groupId, error, isOtherType))));
+        (error, message) -> callback.accept(errorResult(groupId, error, message)));
   }
 
   private DescribedGroup encode(

@@ -69,28 +69,23 @@ public final class ConsumerGroupHeartbeatHandler
     }
     ConsumerHeartbeatRequest heartbeat = decode(context, request);
     context.releaseFrame();
-    groups.submit(
+    groups.submitHeartbeat(
         groupId,
-        request.memberEpoch() == MemberAssignment.JOIN_EPOCH,
+        request.memberEpoch(),
         (group, nowMs, out) -> group.heartbeat(heartbeat, respond, nowMs, out),
-        (error, isOtherType) -> {
-          String message =
-              error == ErrorCode.GROUP_ID_NOT_FOUND
-                  ? "Consumer group " + groupId + " not found."
-                  : null;
-          respond.accept(HeartbeatResult.forError(new GroupException(error, message)));
-        });
+        error -> respond.accept(HeartbeatResult.forError(error)));
   }
 
   /** Validates the fields that do not depend on the group's state. */
   static void validate(ConsumerGroupHeartbeat.Request request, int version) throws GroupException {
     boolean isJoin = request.memberEpoch() == MemberAssignment.JOIN_EPOCH;
-    expectNotBlank("GroupId", request.groupId());
-    expectNotBlank("InstanceId", request.instanceId());
-    expectNotBlank("RackId", request.rackId());
+
     if (version >= CLIENT_MEMBER_IDS_SINCE || !isJoin) {
       expectNotBlank("MemberId", request.memberId());
     }
+    expectNotBlank("GroupId", request.groupId());
+    expectNotBlank("InstanceId", request.instanceId());
+    expectNotBlank("RackId", request.rackId());
     expect(request.memberEpoch() >= MemberAssignment.STATIC_LEAVE_EPOCH, "MemberEpoch is invalid.");
     HeartbeatChecks.expectInstanceId(request.memberEpoch(), request.instanceId());
     String regex = request.subscribedTopicRegex();

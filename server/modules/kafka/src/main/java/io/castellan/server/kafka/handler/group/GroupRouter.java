@@ -4,9 +4,12 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.share.ShareGroup;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +24,7 @@ public record GroupRouter<G extends ModernGroup<?, ?>>(
 
   /** Called instead of the task with {@code GROUP_ID_NOT_FOUND} or a coordinator error. */
   public interface ErrorCallback {
-    /** The flag says whether a group of another type has the ID. */
-    void accept(ErrorCode error, boolean isOtherType);
+    void accept(ErrorCode error, @Nullable String message);
   }
 
   public static GroupRouter<ShareGroup> ofShareGroups(
@@ -35,21 +37,61 @@ public record GroupRouter<G extends ModernGroup<?, ?>>(
     return error == ErrorCode.GROUP_ID_NOT_FOUND ? "Group " + groupId + " not found." : null;
   }
 
-  /** Like {@link #message(String, ErrorCode)}, for APIs that report a group of another type. */
-  @Nullable String message(String groupId, ErrorCode error, boolean isOtherType) {
-    return error == ErrorCode.GROUP_ID_NOT_FOUND && isOtherType
-        ? "Group " + groupId + " is not a " + kind.text() + " group."
+  /** Submits a member's heartbeat. One that joins creates the group. */
+  public void submitHeartbeat(
+      String groupId, int memberEpoch, Task<G> task, Consumer<GroupException> onError) {
+    dispatch(
+        groupId,
+        shard -> memberEpoch == MemberAssignment.JOIN_EPOCH,
+        task,
+        (error, message) ->
+            onError.accept(
+                new GroupException(
+                    error,
+                    message != null ? message : heartbeatMessage(groupId, memberEpoch, error))));
+  }
+
+  private @Nullable String heartbeatMessage(String groupId, int memberEpoch, ErrorCode error) {
+    String name = kind.text();
+    return error == ErrorCode.GROUP_ID_NOT_FOUND && memberEpoch >= 0
+        ? Character.toUpperCase(name.charAt(0))
+            + name.substring(1)
+            + " group "
+            + groupId
+            + " not found."
         : message(groupId, error);
   }
 
   /** Submits a task to a group, which may be created if it does not exist. */
   public void submit(String groupId, boolean createIfMissing, Task<G> task, ErrorCallback onError) {
-    dispatch(groupId, shard -> createIfMissing, task, onError);
+    dispatch(groupId, shard -> createIfMissing, task, withMessage(groupId, onError));
   }
 
   /** Submits an admin's task. The group is created first if no group of any type has that ID. */
   public void submitOrCreate(String groupId, Task<G> task, ErrorCallback onError) {
-    dispatch(groupId, shard -> !shard.hasGroup(groupId), task, onError);
+    dispatch(groupId, shard -> !shard.hasGroup(groupId), task, withMessage(groupId, onError));
+  }
+
+  /** Submits the task of a describe request. */
+  public void submitDescribe(String groupId, Task<G> task, ErrorCallback onError) {
+    dispatch(
+        groupId,
+        shard -> false,
+        task,
+        (error, message) -> {
+          // Old consumers commit offsets under the empty ID. If they have, it is reported as a
+          // group
+          // of another type, so that the client falls back to DescribeGroups.
+          boolean invalid =
+              groupId.isEmpty() && error == ErrorCode.GROUP_ID_NOT_FOUND && message == null;
+          withMessage(groupId, onError)
+              .accept(invalid ? ErrorCode.INVALID_GROUP_ID : error, message);
+        });
+  }
+
+  private static ErrorCallback withMessage(String groupId, ErrorCallback onError) {
+    return (error, message) ->
+        onError.accept(error, message != null ? message : message(groupId, error));
   }
 
   private void dispatch(
@@ -66,11 +108,10 @@ public record GroupRouter<G extends ModernGroup<?, ?>>(
                 type,
                 shouldCreate.test(shard),
                 group -> task.run(group, nowMs, out),
-                error ->
-                    out.respond(
-                        isOtherType -> onError.accept(error, isOtherType), shard.hasGroup(groupId)),
+                refusal ->
+                    out.respond(code -> onError.accept(code, refusal.getMessage()), refusal.code()),
                 nowMs,
                 out),
-        error -> onError.accept(error, false));
+        error -> onError.accept(error, null));
   }
 }

@@ -43,9 +43,7 @@ public final class StreamsGroupDescribeHandler
               false,
               (group, nowMs, out) ->
                   out.respond(callback, describe(context, request, group, operations)),
-              (error, isOtherType) ->
-                  callback.accept(
-                      errorResult(groupId, error, groups.message(groupId, error, isOtherType))));
+              (error, message) -> callback.accept(errorResult(groupId, error, message)));
         };
     GroupDescriber.describeAll(
         context,

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler.group;
 
-import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response.Status;
 import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
@@ -9,7 +8,6 @@ import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.streams.ConfiguredTopology.InternalTopic;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
 import io.castellan.server.kafka.group.streams.StreamsHeartbeatRequest;
@@ -58,17 +56,11 @@ public final class StreamsGroupHeartbeatHandler
             request, context.clientId(), context.connection().clientHost(), context.version());
     Consumer<StreamsHeartbeatResult> done = outcome -> finish(context, outcome, responder);
     String groupId = request.groupId();
-    groups.submit(
+    groups.submitHeartbeat(
         groupId,
-        request.memberEpoch() == MemberAssignment.JOIN_EPOCH,
+        request.memberEpoch(),
         (group, nowMs, out) -> group.heartbeat(heartbeat, done, nowMs, out),
-        (error, isOtherType) -> {
-          String message =
-              error == ErrorCode.GROUP_ID_NOT_FOUND && !isOtherType && request.memberEpoch() >= 0
-                  ? "Streams group " + groupId + " not found."
-                  : groups.message(groupId, error, isOtherType);
-          done.accept(StreamsHeartbeatResult.forError(new GroupException(error, message)));
-        });
+        error -> done.accept(StreamsHeartbeatResult.forError(error)));
   }
 
   private void finish(

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -269,8 +270,8 @@ class ConsumerGroupScalabilityTest {
 
   private static final class NoOpRegexResolver implements TopicRegexResolver {
     @Override
-    public boolean isValid(String regex) {
-      return false;
+    public @Nullable String validationError(String regex) {
+      return null;
     }
 
     @Override

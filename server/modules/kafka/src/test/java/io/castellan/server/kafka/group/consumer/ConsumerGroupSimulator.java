@@ -190,8 +190,8 @@ final class ConsumerGroupSimulator {
   /** Simulates regex matching: a topic matches if its name is a substring of the expression. */
   private final class FakeRegexResolver implements TopicRegexResolver {
     @Override
-    public boolean isValid(String regex) {
-      return true;
+    public @Nullable String validationError(String regex) {
+      return null;
     }
 
     @Override

@@ -115,4 +115,21 @@ class MemberAdmissionTest {
     simulator.migration = policy;
     simulator.failOver();
   }
+
+  @Test
+  void upgradeBumpsTheEpochOnce() {
+    fixture.createClassicGroup(null);
+    assertEquals(2, fixture.join("m", null).epoch());
+  }
+
+  @Test
+  void refusedUpgradeNamesThePolicy() {
+    fixture.createClassicGroup(null);
+    restartWith(ConsumerGroupBrokerConfig.MigrationPolicy.DISABLED);
+    assertEquals(
+        "Cannot upgrade classic group "
+            + ConsumerGroupSimulator.GROUP
+            + " to consumer group because online upgrade is disabled.",
+        fixture.join("m", null).message());
+  }
 }

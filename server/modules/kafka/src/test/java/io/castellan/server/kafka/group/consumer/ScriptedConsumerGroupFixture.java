@@ -11,7 +11,6 @@ import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
-import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.castellan.server.kafka.group.common.HeartbeatResult;
@@ -94,7 +93,7 @@ final class ScriptedConsumerGroupFixture {
                 ConsumerGroup.class,
                 epoch == 0,
                 group -> group.heartbeat(request, responses::add, simulator.nowMs, out),
-                error -> responses.add(HeartbeatResult.forError(new GroupException(error))),
+                error -> responses.add(HeartbeatResult.forError(error)),
                 simulator.nowMs,
                 out));
     return responses;
