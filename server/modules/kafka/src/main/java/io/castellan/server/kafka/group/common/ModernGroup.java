@@ -7,6 +7,7 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -400,13 +401,11 @@ public abstract class ModernGroup<M, E> implements Group {
     for (Map.Entry<String, M> member : new TreeMap<>(members.rows()).entrySet()) {
       String memberId = member.getKey();
       MemberAssignment<E> current = current(memberId);
+      Set<E> held = new HashSet<>();
+      current.forEachHeld(held::add);
       described.add(
           new GroupDescription.Member<>(
-              memberId,
-              current.epoch(),
-              member.getValue(),
-              current.assigned().keySet(),
-              target(memberId)));
+              memberId, current.epoch(), member.getValue(), held, target(memberId)));
     }
     return new GroupDescription<>(
         stateAsString(), epoch(), assignmentEpoch(), assignorName(), described);
