@@ -55,12 +55,22 @@ record ConsumerHeartbeatOperation(ConsumerGroup group, ConsumerHeartbeatRequest 
     String preferredAssignor = group.index.preferredAssignor();
     group.members.put(memberId, after);
     boolean subscriptionChanged = !after.hasSameSubscription(before);
-    if (subscriptionChanged
+    if ((subscriptionChanged && !addsOnlyUnresolvedRegex(before, after))
         || !Objects.equals(preferredAssignor, group.index.preferredAssignor())) {
       group.targetAssigner.onChange();
     }
     group.regexes.maybeResolve(request.isTopicAuthorized(), nowMs);
     return () -> reconcile(subscriptionChanged, nowMs);
+  }
+
+  /** Such a change adds no topic yet. The epoch is bumped when the expression matches some. */
+  private boolean addsOnlyUnresolvedRegex(
+      @Nullable ConsumerGroupMember before, ConsumerGroupMember after) {
+    boolean restIsSame =
+        before == null
+            ? after.topics().isEmpty()
+            : before.regex().isEmpty() && before.topics().equals(after.topics());
+    return restIsSame && group.resolvedRegexes.get(after.regex()) == null;
   }
 
   private void validateAssignor() throws GroupException {

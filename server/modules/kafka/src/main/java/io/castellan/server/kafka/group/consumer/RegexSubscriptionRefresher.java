@@ -198,7 +198,9 @@ final class RegexSubscriptionRefresher {
                   && group.index.regexes().contains(regex)
                   && group.shardHandle.admitsMembers(HeapSize.of(topics) - HeapSize.of(before))) {
                 group.resolvedRegexes.put(regex, new ResolvedRegularExpression(topics, nowMs));
-                group.targetAssigner.onChange();
+                if (before != null || !topics.isEmpty()) {
+                  group.targetAssigner.onChange();
+                }
               }
             });
       }
