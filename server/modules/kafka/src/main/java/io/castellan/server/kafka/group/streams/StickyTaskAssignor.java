@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +29,8 @@ final class StickyTaskAssignor {
   static final String NAME = "sticky";
 
   /**
-   * Orders tasks by partition number first, so that the tasks of each subtopology are spread across
-   * members.
+   * Orders tasks by partition number first, so that a member over its quota gives up some tasks of
+   * each subtopology.
    */
   private static final Comparator<TaskId> BY_PARTITION =
       Comparator.comparingInt(TaskId::partition).thenComparing(TaskId::subtopology);
@@ -167,7 +167,8 @@ final class StickyTaskAssignor {
     List<TaskId> all = new ArrayList<>(stateful);
     all.addAll(stateless);
     all.sort(BY_PARTITION);
-    Set<TaskId> unassigned = new LinkedHashSet<>();
+    // Dealt out one subtopology after another, so that each is spread across the members.
+    Set<TaskId> unassigned = new TreeSet<>();
     for (TaskId task : all) {
       Member owner = owners.get(task);
       if (owner == null || !quota.tryAssign(task, owner)) {

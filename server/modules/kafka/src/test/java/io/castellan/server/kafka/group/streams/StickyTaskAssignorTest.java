@@ -372,4 +372,17 @@ class StickyTaskAssignorTest {
 
     second.values().forEach(assignedTasks -> assertEquals(150, assignedTasks.size()));
   }
+
+  @Test
+  void spreadsEachSubtopologyAcrossNewMembers() {
+    Map<String, SortedMap<TaskId, StreamsTaskRole>> assigned =
+        StickyTaskAssignor.assign(
+            List.of(member("a", "p1", Map.of()), member("b", "p2", Map.of())),
+            List.of(subtopology("0", 4, false), subtopology("1", 4, true)),
+            0);
+
+    assertEquals(
+        List.of("0", "0", "1", "1"),
+        tasksOf(assigned, "a").keySet().stream().map(TaskId::subtopology).toList());
+  }
 }
