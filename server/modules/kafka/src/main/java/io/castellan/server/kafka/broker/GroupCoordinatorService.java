@@ -94,7 +94,8 @@ final class GroupCoordinatorService {
             limits.initialRebalanceDelayMs(),
             limits.maxSize(),
             offsets.metadataMaxBytes(),
-            offsets.retentionMs());
+            offsets.retentionMs(),
+            config.kraft() != null);
 
     ClassicGroupFactory classicGroups =
         new ClassicGroupFactory(settings, () -> UUID.randomUUID().toString());

@@ -111,8 +111,8 @@ final class GroupDeletionManager {
 
   /**
    * Deletes offsets of a group (KIP-496). Offsets of subscribed topics are kept and reported as
-   * {@code GROUP_SUBSCRIBED_TO_TOPIC}; an offset that was never committed counts as deleted. An
-   * empty classic group is deleted with its last offset, as in Apache Kafka in ZooKeeper mode.
+   * {@code GROUP_SUBSCRIBED_TO_TOPIC}; an offset that was never committed counts as deleted. In
+   * ZooKeeper mode, an empty classic group is deleted with its last offset, as in Apache Kafka.
    *
    * @param callback receives the result once the tombstones are committed
    */
@@ -123,25 +123,22 @@ final class GroupDeletionManager {
       long nowMs,
       CoordinatorResult out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
-    if (entry == null) {
+    if (entry == null || entry.group.kind() == GroupKind.SHARE) {
       ErrorCode error =
           groupId.isEmpty() ? ErrorCode.INVALID_GROUP_ID : ErrorCode.GROUP_ID_NOT_FOUND;
       out.respond(callback, new OffsetDeleteResult(error, Map.of()));
       return;
     }
-    Set<String> subscribed = Set.of();
-    if (!entry.group.isEmpty()) {
-      Set<String> subscribedTopics = entry.group.subscribedTopics();
-      if (subscribedTopics == null) {
-        out.respond(callback, new OffsetDeleteResult(ErrorCode.NON_EMPTY_GROUP, Map.of()));
-        return;
-      }
-      subscribed = subscribedTopics;
+    Set<String> subscribed = entry.group.isEmpty() ? Set.of() : entry.group.subscribedTopics();
+    if (subscribed == null && !entry.group.protocolType().equals("consumer")) {
+      out.respond(callback, new OffsetDeleteResult(ErrorCode.NON_EMPTY_GROUP, Map.of()));
+      return;
     }
     Map<TopicPartition, ErrorCode> partitionErrors = new HashMap<>();
     Set<TopicPartition> toDelete = new HashSet<>();
     for (TopicPartition partition : partitions) {
-      boolean inUse = subscribed.contains(partition.topic());
+      // Consumers whose subscriptions are unknown may read any topic.
+      boolean inUse = subscribed == null || subscribed.contains(partition.topic());
       partitionErrors.put(partition, inUse ? ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC : ErrorCode.NONE);
       if (!inUse
           && (entry.offsets.containsKey(partition) || pending.contains(groupId, partition))) {
@@ -162,7 +159,7 @@ final class GroupDeletionManager {
                   toDelete.size(),
                   topics(toDelete));
             }
-            if (!partitionErrors.isEmpty()) {
+            if (!partitionErrors.isEmpty() && !options.kraft()) {
               maybeDeleteEmptyClassicGroup(groupId, laterMs, next);
             }
           }

@@ -157,7 +157,7 @@ final class OffsetCommitManager {
     groups.budget().setPendingOffsets(pending.heapBytes());
   }
 
-  private static CommitPartitionValidator validateCommit(
+  private CommitPartitionValidator validateCommit(
       @Nullable GroupAndCommittedOffsets entry, CommitOffsetsRequest request, long nowMs) {
     OffsetCommitterIdentity committer = request.committer();
     if (committer.inTransaction()
@@ -173,13 +173,16 @@ final class OffsetCommitManager {
     if (committer.generation() < 0) {
       return CommitPartitionValidator.all(ErrorCode.NONE);
     }
-    if (!committer.inTransaction()) {
-      return CommitPartitionValidator.all(ErrorCode.ILLEGAL_GENERATION);
+    return CommitPartitionValidator.all(missingGroupError(committer));
+  }
+
+  private ErrorCode missingGroupError(OffsetCommitterIdentity committer) {
+    if (committer.supportsEpochErrors() && (options.kraft() || committer.inTransaction())) {
+      return ErrorCode.GROUP_ID_NOT_FOUND;
     }
-    return CommitPartitionValidator.all(
-        committer.supportsEpochErrors()
-            ? ErrorCode.GROUP_ID_NOT_FOUND
-            : ErrorCode.UNKNOWN_MEMBER_ID);
+    return committer.inTransaction() && !options.kraft()
+        ? ErrorCode.UNKNOWN_MEMBER_ID
+        : ErrorCode.ILLEGAL_GENERATION;
   }
 
   private boolean tooLarge(String metadata) {

@@ -35,7 +35,7 @@ class GroupBudgetTest {
   private static final int SESSION_MS = 1000;
   private static final int MAX_BATCH_BYTES = 1 << 20;
   private static final GroupCoordinatorOptions OPTIONS =
-      new GroupCoordinatorOptions(10, 60_000, 0, Integer.MAX_VALUE, 4096, 60_000);
+      new GroupCoordinatorOptions(10, 60_000, 0, Integer.MAX_VALUE, 4096, 60_000, false);
 
   private final List<CoordinatorRecord> log = new ArrayList<>();
   private final StateBudget budget = new StateBudget(LIMIT);

@@ -36,7 +36,7 @@ class GroupCoordinatorShardTest {
   private static final long RETENTION_MS = 1_000;
   private static final long CHECK_MS = 150;
   private static final GroupCoordinatorOptions OPTIONS =
-      new GroupCoordinatorOptions(10, 60_000, 0, 5, 8, RETENTION_MS);
+      new GroupCoordinatorOptions(10, 60_000, 0, 5, 8, RETENTION_MS, false);
 
   /** A version 1 consumer subscription: topic t, empty user data, no owned partitions. */
   private static final Bytes SUBSCRIBED_TO_T =

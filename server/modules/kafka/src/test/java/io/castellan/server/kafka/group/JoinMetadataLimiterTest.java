@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  */
 class JoinMetadataLimiterTest {
   private static final GroupCoordinatorOptions OPTIONS =
-      new GroupCoordinatorOptions(10, 60_000, 0, 5, 8, 60_000);
+      new GroupCoordinatorOptions(10, 60_000, 0, 5, 8, 60_000, false);
   private static final int SESSION_MS = 100;
 
   private final JoinMetadataLimiter budget =

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimulatedOffsetCoordinator {
   private static final GroupCoordinatorOptions OPTIONS =
-      new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000);
+      new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000, false);
 
   /** The in-memory log. Appends are acknowledged only when the test requests it. */
   public final InMemoryCompactedCoordinatorLog log = new InMemoryCompactedCoordinatorLog();

@@ -9,6 +9,7 @@ package io.castellan.server.kafka.group.common;
  * @param maxMembers {@code group.max.size}
  * @param maxOffsetMetadataBytes {@code offset.metadata.max.bytes}
  * @param offsetsRetentionMs {@code offsets.retention.minutes}, in milliseconds
+ * @param kraft whether to answer as Apache Kafka 4 does, where 3.9 in ZooKeeper mode differs
  */
 public record GroupCoordinatorOptions(
     int minSessionTimeoutMs,
@@ -16,7 +17,8 @@ public record GroupCoordinatorOptions(
     int initialRebalanceDelayMs,
     int maxMembers,
     int maxOffsetMetadataBytes,
-    long offsetsRetentionMs) {
+    long offsetsRetentionMs,
+    boolean kraft) {
 
   public boolean allowsSessionTimeout(int timeoutMs) {
     return timeoutMs >= minSessionTimeoutMs && timeoutMs <= maxSessionTimeoutMs;

@@ -316,7 +316,8 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
 
   @Override
   public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
-    return ErrorCode.GROUP_ID_NOT_FOUND;
+    // As for an unknown group, so that tools can fetch the offsets of every listed group.
+    return ErrorCode.NONE;
   }
 
   // ---- timers ----

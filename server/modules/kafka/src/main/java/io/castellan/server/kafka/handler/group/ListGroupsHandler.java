@@ -59,7 +59,7 @@ public final class ListGroupsHandler
 
   private static Set<String> ignoringCase(List<String> filter) {
     Set<String> values = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    values.addAll(filter);
+    filter.forEach(value -> values.add(value.trim()));
     return values;
   }
 

@@ -153,13 +153,18 @@ final class OffsetFetchPartitionSelector {
   /** Returns one group's topic entries for an OffsetFetch response of version 8 or later. */
   List<OffsetFetch.Response.Topics> groupTopics(GroupCoordinatorShard shard, String groupId) {
     List<OffsetFetch.Response.Topics> topics = new ArrayList<>();
+    // As in Apache Kafka, the refused topics come last.
+    List<OffsetFetch.Response.Topics> refused = new ArrayList<>();
     for (RequestedTopic topic : requestedTopics(shard, groupId)) {
       ErrorCode error = topic.topic.name() == null ? ErrorCode.UNKNOWN_TOPIC_ID : error(topic);
       List<OffsetFetch.Response.Partitions> partitions =
           partitions(shard, groupId, topic, error, OffsetFetch.Response.Partitions::new);
-      topics.add(
-          new OffsetFetch.Response.Topics(topic.topic.nameOrEmpty(), topic.topic.id(), partitions));
+      (error == ErrorCode.NONE ? topics : refused)
+          .add(
+              new OffsetFetch.Response.Topics(
+                  topic.topic.nameOrEmpty(), topic.topic.id(), partitions));
     }
+    topics.addAll(refused);
     return topics;
   }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class ClassicGroupTest {
   private static final GroupCoordinatorOptions OPTIONS =
-      new GroupCoordinatorOptions(10, 60_000, 0, 5, 4096, 1000);
+      new GroupCoordinatorOptions(10, 60_000, 0, 5, 4096, 1000, false);
 
   private long nowMs = 1_000;
   private int suffix;
@@ -419,7 +419,8 @@ class ClassicGroupTest {
     first = join(first.memberId()).get();
     sync(first, Map.of());
     PersistedClassicGroup stored = group.describe();
-    GroupCoordinatorOptions smaller = new GroupCoordinatorOptions(10, 60_000, 0, 1, 4096, 1000);
+    GroupCoordinatorOptions smaller =
+        new GroupCoordinatorOptions(10, 60_000, 0, 1, 4096, 1000, false);
     group = ClassicGroup.restore(stored, smaller, () -> "x", nowMs);
     assertEquals(ClassicGroupState.STABLE, group.state());
     CoordinatorResult out = new CoordinatorResult();
@@ -506,7 +507,7 @@ class ClassicGroupTest {
 
   @Test
   void extendsInitialRebalanceDelayWhenNewMemberJoins() {
-    group = group(new GroupCoordinatorOptions(10, 60_000, 50, 5, 4096, 1000));
+    group = group(new GroupCoordinatorOptions(10, 60_000, 50, 5, 4096, 1000, false));
     ResponseHolder<ClassicJoinGroupResult> first = join("");
     assertNull(first.value);
     advanceTime(40);

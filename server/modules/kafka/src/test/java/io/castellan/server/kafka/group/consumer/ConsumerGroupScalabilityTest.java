@@ -82,7 +82,7 @@ class ConsumerGroupScalabilityTest {
   @Test
   void classicJoinDoesNotScanAllMembers() {
     GroupCoordinatorOptions options =
-        new GroupCoordinatorOptions(10, 600_000, 0, LARGE_GROUP_SIZE, 100, 1_000_000_000);
+        new GroupCoordinatorOptions(10, 600_000, 0, LARGE_GROUP_SIZE, 100, 1_000_000_000, false);
     ClassicGroup group = new ClassicGroupFactory(options, () -> "").create("g", 1);
     int[] protocolReads = {0};
     List<JoinGroupProtocol> protocols =
@@ -152,7 +152,7 @@ class ConsumerGroupScalabilityTest {
 
     private ConsumerGroupConfigAndServices context() {
       GroupCoordinatorOptions options =
-          new GroupCoordinatorOptions(10, 60_000, 0, 10, 100, 1_000_000_000);
+          new GroupCoordinatorOptions(10, 60_000, 0, 10, 100, 1_000_000_000, false);
       return new ConsumerGroupConfigAndServices(
           new ConsumerGroupBrokerConfig(
               LARGE_GROUP_SIZE,

@@ -166,7 +166,7 @@ final class ConsumerGroupSimulator {
   GroupCoordinatorShard newShard() {
     ClassicGroupFactory classicFactory =
         new ClassicGroupFactory(
-            new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000),
+            new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000, false),
             () -> "id" + suffix++);
     ConsumerGroupConfigAndServices context =
         new ConsumerGroupConfigAndServices(

@@ -148,7 +148,8 @@ final class ShareGroupSimulator {
     GroupCoordinatorShard fresh =
         new GroupCoordinatorShard(
             new ClassicGroupFactory(
-                new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000), () -> "id"),
+                new GroupCoordinatorOptions(10, 60_000, 0, 100, 100, 1_000_000_000, false),
+                () -> "id"),
             1_000_000_000,
             Map.of(GroupKind.SHARE, (id, shardHandle) -> new ShareGroup(id, context, shardHandle)));
     stateClient.owner = fresh;
