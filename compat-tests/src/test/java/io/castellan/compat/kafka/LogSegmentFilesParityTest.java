@@ -157,7 +157,7 @@ class LogSegmentFilesParityTest {
   }
 
   /** Matches MBeans that are newer than the Apache Kafka release under test. */
-  private static final String NEWER_MBEANS = ".*AddPartitionsToTxnManager.*";
+  private static final String NEWER_MBEANS = ".*(AddPartitionsToTxnManager|Cordoned).*";
 
   /** Matches MBeans that Apache Kafka has only in ZooKeeper mode, and Castellan in both modes. */
   private static final String ZOOKEEPER_MODE_MBEANS =

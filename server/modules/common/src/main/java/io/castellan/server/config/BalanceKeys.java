@@ -30,6 +30,9 @@ public final class BalanceKeys {
   /** Set by a broker on itself when another tool has reassigned all its replicas. */
   public static final String EMPTIED = V1 + "emptied";
 
+  /** Set by a ZooKeeper-mode broker on itself while all its log directories are cordoned. */
+  public static final String CORDONED = V1 + "cordoned";
+
   public static final String DOCUMENTATION =
       "State of castellan rebalance and castellan drain. Their option --cancel removes it.";
 

@@ -27,6 +27,7 @@ public final class DynamicBrokerConfigKeys {
           "log.cleaner.io.buffer.size",
           "log.cleaner.io.max.bytes.per.second",
           "log.cleaner.backoff.ms",
+          CordonSettings.KEY,
           "producer.id.expiration.ms");
 
   private static final Set<String> LISTENER_LIMIT_KEYS =
@@ -158,6 +159,7 @@ public final class DynamicBrokerConfigKeys {
     ConfigKey known = ConfigTable.broker().find(key);
     return known != null
         && known.scope() == KeyScope.PER_BROKER
+        && !LOG_KEYS.contains(key)
         && known.effect() == KeyEffect.OBEYED;
   }
 

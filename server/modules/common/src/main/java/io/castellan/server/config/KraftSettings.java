@@ -72,28 +72,13 @@ public record KraftSettings(
       Set<Path> cordonedDirs) {
     /** Reads the keys, of which {@code cordoned.log.dirs} is dynamic. */
     public static Session of(Settings settings) {
+      CordonSettings.check(settings);
       return new Session(
           positive(settings, "broker.heartbeat.interval.ms"),
           positive(settings, "broker.session.timeout.ms"),
           positive(settings, "initial.broker.registration.timeout.ms"),
           settings.getLong("log.dir.failure.timeout.ms"),
-          cordonedDirs(settings));
-    }
-
-    private static Set<Path> cordonedDirs(Settings settings) {
-      List<String> listed = settings.getList("cordoned.log.dirs");
-      List<Path> all = LogSettings.dirs(settings).stream().map(KraftSettings::absolute).toList();
-      if (listed.equals(List.of("*"))) {
-        return Set.copyOf(all);
-      }
-      List<Path> cordoned = listed.stream().map(dir -> absolute(Path.of(dir))).toList();
-      if (!all.containsAll(cordoned)) {
-        throw new ConfigException(
-            "cordoned.log.dirs: "
-                + String.join(",", listed)
-                + " has an entry that is not in log.dirs. List only log directories, or set it to * for all");
-      }
-      return Set.copyOf(cordoned);
+          CordonSettings.dirs(settings));
     }
   }
 
@@ -166,10 +151,6 @@ public record KraftSettings(
     } catch (UnknownHostException e) {
       return "localhost";
     }
-  }
-
-  private static Path absolute(Path directory) {
-    return directory.toAbsolutePath().normalize();
   }
 
   private static int positive(Settings settings, String key) {

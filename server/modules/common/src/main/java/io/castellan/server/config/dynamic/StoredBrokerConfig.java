@@ -4,6 +4,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigKey;
 import io.castellan.server.config.ControllerListenerSettings;
+import io.castellan.server.config.CordonSettings;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.Kafka4Keys;
 import io.castellan.server.config.KraftSettings;
@@ -91,7 +92,7 @@ public final class StoredBrokerConfig {
       key.parse(value);
       if (!isLoadable(name, value.trim()) || (key.type() == ValueType.CLASS && value.isBlank())) {
         hide(name);
-      } else if (name.equals("cordoned.log.dirs")) {
+      } else if (name.equals(CordonSettings.KEY)) {
         stored.put(name, StoredConfigs.mapElements(value, this::asInLogDirs));
       } else if (key.parse(value) instanceof List<?> list
           && Set.copyOf(list).size() < list.size()) {

@@ -90,7 +90,7 @@ public final class CreatePartitionsValidator {
       start++;
     }
     int currentCount = existing.partitions().size();
-    return KraftPlacement.place(
+    return PlacementRules.place(
         image, currentCount, count - currentCount, firstPartitionReplicas.size(), start, start);
   }
 
@@ -119,8 +119,8 @@ public final class CreatePartitionsValidator {
     for (int i = 0; i < added; i++) {
       assigned.put(currentCount + i, assignments.get(i));
     }
+    PlacementRules.check(image, assigned, replicationFactor);
     if (image.isKraft()) {
-      KraftPlacement.check(image, assigned, replicationFactor);
       return assigned;
     }
     for (int i = 0; i < added; i++) {

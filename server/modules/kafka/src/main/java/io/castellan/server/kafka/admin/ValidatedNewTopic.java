@@ -72,9 +72,7 @@ public record ValidatedNewTopic(
             : new TreeMap<>(manualAssignment(spec));
     TopicNames.validate(spec.name, image);
     if (!spec.assignments.isEmpty()) {
-      if (image.isKraft()) {
-        KraftPlacement.check(image, replicas, replicas.values().iterator().next().size());
-      }
+      PlacementRules.check(image, replicas, replicas.values().iterator().next().size());
       checkAssignments(spec.assignments);
     }
     try {
@@ -132,7 +130,7 @@ public record ValidatedNewTopic(
       Spec spec, ClusterImage image, BrokerConfig config) throws InvalidAdminRequestException {
     ThreadLocalRandom random = ThreadLocalRandom.current();
     int brokers = Math.max(1, image.brokers().size());
-    return KraftPlacement.place(
+    return PlacementRules.place(
         image,
         0,
         spec.partitions == DEFAULT ? config.topicCreation().partitionCount() : spec.partitions,

@@ -424,6 +424,10 @@ public final class KafkaBroker implements AutoCloseable {
         (before, after) ->
             stored.settings.onImage(
                 before, after, network.connectionQuotas(), data.storage.replicaManager()));
+    CordonPublisher cordon =
+        new CordonPublisher(lifecycle(), data.storage.logManager().directories());
+    metadataCache.addImageListener(
+        (before, after) -> cordon.onImage(after, stored.settings.effective()));
     metadataCache.addImageListener(stored.listenerReconfigurer::onImage);
     metadataCache.addImageListener(
         (before, after) ->

@@ -129,8 +129,7 @@ public final class BrokerLogCluster implements LogCluster {
     return new Registration(
         live != null ? BrokerStatus.LIVE : absent,
         known == null ? "" : Objects.requireNonNullElse(known.rack(), ""),
-        image.inactiveBrokers().cordoned().contains(brokerId)
-            || image.drainedBrokers().contains(brokerId));
+        image.isCordoned(brokerId) || image.drainedBrokers().contains(brokerId));
   }
 
   @Override

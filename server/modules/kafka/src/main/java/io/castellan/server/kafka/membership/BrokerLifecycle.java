@@ -158,6 +158,9 @@ public interface BrokerLifecycle extends AutoCloseable {
    */
   void reportLogDirEvent();
 
+  /** Tells the life cycle that {@link LogDirectories#cordoned} has changed. */
+  default void onCordonChanged() {}
+
   /**
    * Has the controller take these replicas out of their ISRs, by reporting them as offline until
    * that is done. The last member of an ISR is never reported. Each call replaces the last.

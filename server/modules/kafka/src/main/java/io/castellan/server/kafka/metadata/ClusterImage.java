@@ -163,6 +163,21 @@ public final class ClusterImage {
     return brokerConfigs.getOrDefault(brokerId, Map.of());
   }
 
+  /**
+   * Returns whether log directories can be cordoned, which in KRaft mode depends on the version.
+   */
+  public boolean supportsCordons() {
+    return features.levels().getOrDefault(MetadataVersion.FEATURE_NAME, Integer.MAX_VALUE)
+        >= MetadataVersion.V4_3_IV0.level();
+  }
+
+  /** Returns whether a broker has reported that all its log directories are cordoned (KIP-1066). */
+  public boolean isCordoned(int broker) {
+    return isKraft()
+        ? inactiveBrokers.cordoned().contains(broker)
+        : brokerConfig(Integer.toString(broker)).containsKey(BalanceKeys.CORDONED);
+  }
+
   /** Returns the brokers that {@code castellan drain} has emptied. */
   public Set<Integer> drainedBrokers() {
     return BalanceKeys.drained(config(ConfigEntity.ALL_BROKERS).keySet());

@@ -89,6 +89,7 @@ public record EnvelopeHandler(
       KafkaApiHandlerRegistry.ServedApi served,
       RequestContext context,
       KafkaRequestResponder<Envelope.Response> responder) {
+    context.markForwarded();
     int epoch = activeEpoch.getAsInt();
     KafkaApiHandlerBinding<?, ?> binding = served.binding();
     Record request;

@@ -53,6 +53,9 @@ public final class RequestContext {
 
   private volatile boolean exempt;
 
+  /** Set before a handler sees the request. */
+  private boolean forwarded;
+
   /** Null unless the request's phases are measured. Set before a handler sees the request. */
   @Nullable RequestTimer timer;
 
@@ -263,6 +266,15 @@ public final class RequestContext {
   /** Returns whether the client has authenticated, and not by a delegation token. */
   public boolean hasOwnLogin() {
     return !principal().equals(Principal.ANONYMOUS) && !authenticator().isTokenAuthenticated();
+  }
+
+  /** Returns whether a broker has forwarded the request in an Envelope. */
+  public boolean isForwarded() {
+    return forwarded;
+  }
+
+  void markForwarded() {
+    forwarded = true;
   }
 
   public boolean isSuperUser() {

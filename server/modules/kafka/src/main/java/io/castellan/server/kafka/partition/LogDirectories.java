@@ -68,6 +68,7 @@ public final class LogDirectories implements AutoCloseable {
   private volatile Consumer<Path> onOffline = path -> {};
   private volatile Consumer<TopicPartition> onMoved = partition -> {};
   private volatile Set<Path> cordoned = Set.of();
+  private volatile Set<Path> avoided = Set.of();
   private volatile boolean possibleDataLoss;
   private volatile boolean acceptsLoss;
   private volatile @Nullable StorageException lastFailure;
@@ -502,9 +503,20 @@ public final class LogDirectories implements AutoCloseable {
     onMoved = listener;
   }
 
-  /** Sets the directories that take no new replicas (KIP-1066). */
-  public void setCordoned(Set<Path> paths) {
-    cordoned = Set.copyOf(paths);
+  /**
+   * Sets the directories that take no new replicas (KIP-1066).
+   *
+   * @param enforced false if the cluster does not support cordons, so that they are only avoided
+   */
+  public void setCordoned(Set<Path> paths, boolean enforced) {
+    avoided = Set.copyOf(paths);
+    cordoned = enforced ? avoided : Set.of();
+    preferred.values().removeIf(directory -> cordoned.contains(directory.path()));
+  }
+
+  /** Returns whether a directory gets a new replica only if no other can take it. */
+  boolean isAvoided(LogDirectory directory) {
+    return avoided.contains(directory.path());
   }
 
   public Set<Path> cordoned() {

@@ -32,6 +32,12 @@ public final class LogDirectoryMetrics {
             path -> directories.offline().contains(path) ? 1 : 0);
     PerEntityMetrics<Path> online =
         registry.forEach(() -> onlinePaths(directories), LogDirectoryMetrics::labels);
+    registry.gauge(
+        type.metric("CordonedLogDirectoryCount", "Log directories that take no new replicas"),
+        () -> directories.cordoned().size());
+    online.gauge(
+        type.metric("LogDirectoryCordoned", "1 if the log directory takes no new replicas"),
+        path -> directories.cordoned().contains(path) ? 1 : 0);
     online.gauge(
         MetricDescriptor.of(
             "castellan_log_directory_usable_bytes", "Free space on the log directory's volume"),

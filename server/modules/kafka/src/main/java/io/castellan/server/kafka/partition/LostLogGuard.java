@@ -10,6 +10,7 @@ import io.castellan.server.kafka.metadata.AssignedReplica;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
 import java.nio.file.Files;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -206,7 +207,7 @@ final class LostLogGuard {
         && directories.online().stream().anyMatch(this::awaitsDisk)) {
       directories.online().stream()
           .filter(directory -> !awaitsDisk(directory))
-          .findFirst()
+          .min(Comparator.comparing(directories::isAvoided))
           .ifPresent(
               directory -> directories.setPreferredDirectory(state.topicPartition(), directory));
     }

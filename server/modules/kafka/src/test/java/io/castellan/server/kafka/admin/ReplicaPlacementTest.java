@@ -72,7 +72,7 @@ final class ReplicaPlacementTest {
         new InactiveBrokers(Map.of(last, live.remove(last)), Set.of(), Set.of()));
     delta.setBrokers(live);
     delta.setFeatures(new FinalizedFeatures(0, Map.of("metadata.version", 21)));
-    return KraftPlacement.place(ClusterImage.empty("c").apply(delta), 0, 2, replicationFactor, 0, 0)
+    return PlacementRules.place(ClusterImage.empty("c").apply(delta), 0, 2, replicationFactor, 0, 0)
         .toString();
   }
 

@@ -7,8 +7,8 @@ import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.CordonSettings;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
-import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.config.dynamic.ConfigEntity;
@@ -109,7 +109,7 @@ final class AlterConfigsProcessor {
         entityAlterer.alter(type, name, validateOnly, change, done);
         return;
       }
-      target = withNodeCheck(target(type, name, names, change), names);
+      target = withNodeCheck(target(context, type, name, names, change), names);
     } catch (InvalidAdminRequestException e) {
       done.accept(e.error());
       return;
@@ -119,7 +119,19 @@ final class AlterConfigsProcessor {
     Executor executor =
         target.format == StorageFormat.ENCRYPTED ? BlockingTaskThreadPools.cpu() : Runnable::run;
     new EntityConfigUpdater(metadataCache, configStore, target.entity, executor)
-        .apply(stored -> applyChange(target, stored), validateOnly, done);
+        .apply(
+            stored -> applyChange(target, stored),
+            validateOnly,
+            error -> {
+              // A KRaft broker only validates here, and waits after it has forwarded the request.
+              if (config.kraft() == null
+                  && error.code() == ErrorCode.NONE
+                  && names.contains(CordonSettings.KEY)) {
+                CordonUpdate.whenPublished(metadataCache, config, () -> done.accept(error));
+              } else {
+                done.accept(error);
+              }
+            });
   }
 
   /** Adds the checks of the controller listener, if the target is this node's own config. */
@@ -175,7 +187,11 @@ final class AlterConfigsProcessor {
   }
 
   private Target target(
-      byte type, String name, Collection<String> names, EntityConfigUpdater.Change change)
+      RequestContext context,
+      byte type,
+      String name,
+      Collection<String> names,
+      EntityConfigUpdater.Change change)
       throws InvalidAdminRequestException {
     if (type == ConfigResourceTypes.TOPIC) {
       checkTopic(name);
@@ -204,7 +220,7 @@ final class AlterConfigsProcessor {
     }
     if (type == ConfigResourceTypes.BROKER) {
       if (listenerValidator == null) {
-        return controllerTarget(name, names, change);
+        return controllerTarget(context, name, names, change);
       }
       ConfigResourceTypes.checkBroker(name, metadataCache.brokerId());
       return new Target(
@@ -223,7 +239,10 @@ final class AlterConfigsProcessor {
 
   /** On a KRaft controller: the broker that forwarded the request has validated the values. */
   private Target controllerTarget(
-      String name, Collection<String> names, EntityConfigUpdater.Change change)
+      RequestContext context,
+      String name,
+      Collection<String> names,
+      EntityConfigUpdater.Change change)
       throws InvalidAdminRequestException {
     if (!name.matches("\\d{0,10}")) {
       throw new InvalidAdminRequestException(
@@ -233,7 +252,10 @@ final class AlterConfigsProcessor {
         ConfigEntity.broker(name),
         stored -> {
           names.forEach(key -> stored.remove(StoredBrokerConfig.PREFIX + key));
+          String cordon = stored.get(CordonSettings.KEY);
           Map<String, String> after = change.apply(stored);
+          CordonUpdate.check(
+              metadataCache.image(), cordon, after.get(CordonSettings.KEY), context.isForwarded());
           String minIsr = after.get("min.insync.replicas");
           boolean hasElr =
               metadataCache
@@ -318,8 +340,8 @@ final class AlterConfigsProcessor {
       }
       DynamicConfigUpdateValidator.check(previous, updated);
       CleanerSettings.checkChange(current.effective(), updated);
-      if (config.kraft() != null) {
-        var unused = KraftSettings.Session.of(updated);
+      if (changed.containsKey(CordonSettings.KEY)) {
+        CordonSettings.check(updated);
       }
       Set<String> modifiedKeys = new HashSet<>(before.keySet());
       modifiedKeys.removeAll(after.keySet());

@@ -8,11 +8,13 @@ import io.castellan.kafka.protocol.message.AlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.CordonSettings;
 import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.StoredBrokerConfig;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
 import io.castellan.server.kafka.admin.TopicConfigValidator.AlterOp;
+import io.castellan.server.kafka.handler.config.CordonUpdate;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.network.KafkaApiHandlerBinding;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
@@ -28,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Forwards AlterConfigs and IncrementalAlterConfigs. Log levels are this process's own, and only a
@@ -93,7 +96,11 @@ final class ConfigForwarder {
               new AlterConfigs.Request(rest, request.validateOnly()),
               response -> {
                 results.addAll(0, response.responses());
-                responder.send(new AlterConfigs.Response(response.throttleTimeMs(), results));
+                whenInEffect(
+                    rest.stream().flatMap(r -> r.configs().stream()).map(c -> c.name()),
+                    () ->
+                        responder.send(
+                            new AlterConfigs.Response(response.throttleTimeMs(), results)));
               });
         });
   }
@@ -140,11 +147,22 @@ final class ConfigForwarder {
                       new IncrementalAlterConfigs.Request(rest, request.validateOnly()),
                       response -> {
                         results.addAll(0, response.responses());
-                        responder.send(
-                            new IncrementalAlterConfigs.Response(
-                                response.throttleTimeMs(), results));
+                        whenInEffect(
+                            rest.stream().flatMap(r -> r.configs().stream()).map(c -> c.name()),
+                            () ->
+                                responder.send(
+                                    new IncrementalAlterConfigs.Response(
+                                        response.throttleTimeMs(), results)));
                       });
                 }));
+  }
+
+  private void whenInEffect(Stream<String> keys, Runnable respond) {
+    if (keys.anyMatch(CordonSettings.KEY::equals)) {
+      CordonUpdate.whenPublished(cache, config, respond);
+    } else {
+      respond.run();
+    }
   }
 
   private Map<String, String> storedConfig(String broker) {

@@ -10,7 +10,6 @@ import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.LogDirLimits;
 import io.castellan.server.health.StopVerdict;
@@ -19,7 +18,6 @@ import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.handler.config.ConfigResourceTypes;
 import io.castellan.server.kafka.handler.metadata.ApiVersionsHandler;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.kraft.image.KraftFeatures;
@@ -124,7 +122,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void onDirectoriesOpened(LogDirectories opened) {
     opened.keepOnly(settings.directoryIds().keySet());
-    opened.setCordoned(settings.session().cordonedDirs());
+
     node.previousRun().adoptEpochs(opened);
     directories = opened;
     session = new BrokerSession(config, opened, channels.heartbeats(), applied, lane);
@@ -216,23 +214,12 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
                             ? api.maxVersion()
                             : -1));
           }
-          String id = Integer.toString(settings.nodeId());
-          if (!before.brokerConfig(id).equals(after.brokerConfig(id))) {
-            updateCordonedDirectories();
-          }
         });
   }
 
-  private void updateCordonedDirectories() {
-    try {
-      requireNonNull(directories)
-          .setCordoned(
-              KraftSettings.Session.of(ConfigResourceTypes.layers(cache, config).effective())
-                  .cordonedDirs());
-      session().heartbeatNow();
-    } catch (ConfigException e) {
-      log.error("Ignoring a dynamic broker config: {}", e.getMessage());
-    }
+  @Override
+  public void onCordonChanged() {
+    lane.execute(session()::heartbeatNow);
   }
 
   /** The future completes when the replicas have their roles. The broker is still fenced then. */

@@ -174,8 +174,17 @@ final class ClusterControl {
             amended == null || amended.fenced(),
             amended != null && amended.inControlledShutdown(),
             amended == null || amended.logDirs().isEmpty() ? request.logDirs() : amended.logDirs(),
-            amended == null ? null : amended.cordonedLogDirs()),
+            amended == null ? lastCordon(request) : amended.cordonedLogDirs()),
         writer.latest().version());
+  }
+
+  /** A broker reports its cordon only when it is ready, but can get replicas while it is fenced. */
+  private @Nullable List<Uuid> lastCordon(BrokerRegistration.Request request) {
+    RegisterBrokerRecord old = registration(request.brokerId());
+    List<Uuid> cordoned = old == null ? null : old.cordonedLogDirs();
+    return cordoned == null || cordoned.isEmpty()
+        ? null
+        : request.logDirs().stream().filter(cordoned::contains).toList();
   }
 
   void heartbeat(BrokerHeartbeat.Request request, Consumer<BrokerHeartbeat.Response> done) {

@@ -11,7 +11,7 @@ import io.castellan.kafka.protocol.metadata.MetadataRecord;
 import io.castellan.kafka.protocol.metadata.PartitionChangeRecord;
 import io.castellan.kafka.protocol.metadata.ProducerIdsRecord;
 import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
-import io.castellan.server.kafka.admin.KraftPlacement;
+import io.castellan.server.kafka.admin.PlacementRules;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.controller.core.ElectionType;
@@ -399,7 +399,7 @@ final class ReplicationControl implements ActiveController {
               : "Unable to find partition " + id.topic() + ":" + id.partition() + ".");
     }
     String problem =
-        target == null ? null : KraftPlacement.problem(image, target, partition.replicas());
+        target == null ? null : PlacementRules.problem(image, target, partition.replicas());
     if (problem != null) {
       return new ReassignmentError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
     }

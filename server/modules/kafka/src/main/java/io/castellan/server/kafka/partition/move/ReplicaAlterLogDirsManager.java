@@ -110,8 +110,9 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
    * @return {@code NONE} if the log is there or being moved there; {@code LOG_DIR_NOT_FOUND} if the
    *     path is not in {@code log.dirs}; {@code INVALID_TOPIC_EXCEPTION} if the topic name is too
    *     long for a future log; {@code KAFKA_STORAGE_ERROR} if either directory is offline; {@code
-   *     REPLICA_NOT_AVAILABLE} if the partition is not hosted here, in which case it will be
-   *     created in that directory if it is assigned later
+   *     INVALID_REPLICA_ASSIGNMENT} if the directory is cordoned; {@code REPLICA_NOT_AVAILABLE} if
+   *     the partition is not hosted here, in which case it will be created in that directory if it
+   *     is assigned later
    */
   public ErrorCode move(TopicPartition topicPartition, String directory) {
     LogDirectories directories = logManager.directories();
@@ -124,6 +125,13 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
     PartitionHandle handle = registry.find(topicPartition);
+    LogDirMove existing = moves.get(topicPartition);
+    boolean isThere = handle != null && handle.logDirectory().equals(path);
+    boolean isOnItsWay = existing != null && existing.target() == target;
+    // Naming the current directory cancels a move, which a cordon must not prevent.
+    if (!isThere && !isOnItsWay && directories.cordoned().contains(path)) {
+      return ErrorCode.INVALID_REPLICA_ASSIGNMENT;
+    }
     if (handle == null) {
       directories.setPreferredDirectory(topicPartition, target);
       return ErrorCode.REPLICA_NOT_AVAILABLE;
@@ -132,20 +140,17 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
     if (partition.isOffline()) {
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
-    LogDirMove existing = moves.get(topicPartition);
-    if (existing != null && existing.target() == target) {
-      return ErrorCode.NONE;
+    if (!LogDirectory.canMove(topicPartition)) {
+      log.warn(
+          "Cannot move the log to another directory because the topic name is too long partition={}",
+          topicPartition);
+      return ErrorCode.INVALID_TOPIC_EXCEPTION;
     }
-    cancel(topicPartition);
-    if (!partition.logDirectory().equals(target.path())) {
-      if (!LogDirectory.canMove(topicPartition)) {
-        log.warn(
-            "Cannot move the log to another directory because the topic name is too long"
-                + " partition={}",
-            topicPartition);
-        return ErrorCode.INVALID_TOPIC_EXCEPTION;
+    if (!isOnItsWay) {
+      cancel(topicPartition);
+      if (!partition.logDirectory().equals(path)) {
+        startMove(new LogDirMove(partition, target, null, copyLanes.apply(target)));
       }
-      startMove(new LogDirMove(partition, target, null, copyLanes.apply(target)));
     }
     return ErrorCode.NONE;
   }

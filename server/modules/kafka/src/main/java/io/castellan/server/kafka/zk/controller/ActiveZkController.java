@@ -2,6 +2,7 @@ package io.castellan.server.kafka.zk.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.admin.PlacementRules;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
@@ -9,6 +10,8 @@ import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
 import io.castellan.server.kafka.controller.core.ReassignmentError;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import io.castellan.server.kafka.txn.core.ProducerIdBlockAllocator;
 import java.util.ArrayList;
@@ -20,6 +23,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,11 +34,15 @@ public final class ActiveZkController implements ActiveController {
 
   private final ControllerStateMachineRunner driver;
   private final IntFunction<ProducerIdBlockAllocator> producerIds;
+  private final Supplier<ClusterImage> image;
 
   public ActiveZkController(
-      ControllerStateMachineRunner driver, IntFunction<ProducerIdBlockAllocator> producerIds) {
+      ControllerStateMachineRunner driver,
+      IntFunction<ProducerIdBlockAllocator> producerIds,
+      Supplier<ClusterImage> image) {
     this.driver = driver;
     this.producerIds = producerIds;
+    this.image = image;
   }
 
   @Override
@@ -134,7 +142,17 @@ public final class ActiveZkController implements ActiveController {
   @Override
   public @Nullable ReassignmentError validateReassignment(
       TopicPartition partition, @Nullable List<Integer> target) {
-    return controller().validateReassignment(partition, target);
+    ReassignmentError error = controller().validateReassignment(partition, target);
+    if (error != null || target == null) {
+      return error;
+    }
+    PartitionImage current = image.get().partition(partition.topic(), partition.partition());
+    String problem =
+        PlacementRules.cordonProblem(
+            image.get(), target, current == null ? List.of() : current.replicas());
+    return problem == null
+        ? null
+        : new ReassignmentError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
   }
 
   @Override

@@ -92,7 +92,7 @@ public final class ZkControllerClient implements ControllerClient {
           ControllerStateMachineRunner driver = driver();
           action.accept(
               driver != null && driver.isActive()
-                  ? new ActiveZkController(driver, store::producerIdBlocks)
+                  ? new ActiveZkController(driver, store::producerIdBlocks, metadataCache::image)
                   : null);
         });
   }

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AssignReplicasToDirs;
+import io.castellan.kafka.protocol.message.BrokerHeartbeat;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.PartitionChangeRecord;
 import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
@@ -334,5 +335,19 @@ class ControllerTest {
     controller.<ErrorCode>call(done -> controller.topics.requestDeletion("t", old, done));
 
     assertNotNull(controller.image().cluster().topic("t"));
+  }
+
+  @Test
+  void aCordonOutlastsARestartUntilTheBrokerReportsAnother() {
+    ControllerFixture cordons = new ControllerFixture(MetadataVersion.V4_3_IV0);
+    cordons.start(1, false);
+    for (List<Uuid> dirs : List.of(List.of(ControllerFixture.directory(1, 0)), List.<Uuid>of())) {
+      var report =
+          new BrokerHeartbeat.Request(
+              1, cordons.epoch(1), cordons.image().offset(), false, false, List.of(), dirs);
+      cordons.<BrokerHeartbeat.Response>call(done -> cordons.cluster.heartbeat(report, done));
+      cordons.start(1, true);
+      assertEquals(!dirs.isEmpty(), cordons.image().cluster().isCordoned(1));
+    }
   }
 }

@@ -291,6 +291,9 @@ class ReplicaAlterLogDirsManagerTest {
       broker.becomeLeader(longest, 1);
       Path to = otherDirectory(broker.find(longest).logDirectory());
       assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, broker.mover.move(longest, to.toString()));
+      assertEquals(
+          ErrorCode.INVALID_TOPIC_EXCEPTION,
+          broker.mover.move(longest, broker.find(longest).logDirectory().toString()));
       assertEquals(List.of(), broker.offline);
       broker.assertAppends(longest, "value");
     }

@@ -16,11 +16,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which brokers of a KRaft cluster get new replicas. A broker that is down stays registered, so a
- * topic can be created with its full replication factor during a restart.
+ * Which brokers get new replicas. In KRaft mode, a broker that is down stays registered, so a topic
+ * can be created with its full replication factor during a restart.
  */
-public final class KraftPlacement {
-  private KraftPlacement() {}
+public final class PlacementRules {
+  private PlacementRules() {}
 
   /** Places replicas. A placement outlasts an outage, so a rack that is down gets its share. */
   static SortedMap<Integer, List<Integer>> place(
@@ -33,20 +33,23 @@ public final class KraftPlacement {
       throws InvalidAdminRequestException {
     Set<Integer> avoided = avoided(image, replicationFactor);
     if (!image.isKraft()) {
-      return ReplicaPlacement.place(
+      List<BrokerImage> usable =
           image.brokers().values().stream()
               .filter(broker -> !avoided.contains(broker.id()))
-              .toList(),
-          firstPartition,
-          count,
-          replicationFactor,
-          startIndex,
-          replicaShift);
+              .toList();
+      if (usable.size() < replicationFactor && replicationFactor <= image.brokers().size()) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.INVALID_REPLICATION_FACTOR,
+            "Replication factor: %d larger than available brokers: %d. Some brokers have all their log directories cordoned."
+                .formatted(replicationFactor, usable.size()));
+      }
+      return ReplicaPlacement.place(
+          usable, firstPartition, count, replicationFactor, startIndex, replicaShift);
     }
     List<BrokerImage> active = new ArrayList<>();
     List<BrokerImage> spare = new ArrayList<>();
     for (int id : registered(image)) {
-      if (image.inactiveBrokers().cordoned().contains(id) || avoided.contains(id)) {
+      if (avoided.contains(id)) {
         continue;
       }
       BrokerImage broker =
@@ -91,22 +94,31 @@ public final class KraftPlacement {
       ClusterImage image, Map<Integer, List<Integer>> assignments, int replicationFactor)
       throws InvalidAdminRequestException {
     for (Map.Entry<Integer, List<Integer>> partition : assignments.entrySet()) {
-      String problem = problem(image, partition.getValue(), List.of());
-      if (problem == null && partition.getValue().size() != replicationFactor) {
-        problem =
-            "The manual partition assignment includes a partition with %d replica(s), but this is not consistent with previous partitions, which have %d replica(s)."
-                .formatted(partition.getValue().size(), replicationFactor);
-      }
-      if (problem == null && partition.getValue().stream().noneMatch(id -> isActive(image, id))) {
-        problem =
-            "All brokers specified in the manual partition assignment for partition "
-                + partition.getKey()
-                + " are fenced or in controlled shutdown.";
-      }
+      String problem =
+          image.isKraft()
+              ? newPartitionProblem(
+                  image, partition.getKey(), partition.getValue(), replicationFactor)
+              : cordonProblem(image, partition.getValue(), List.of());
       if (problem != null) {
         throw new InvalidAdminRequestException(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
       }
     }
+  }
+
+  private static @Nullable String newPartitionProblem(
+      ClusterImage image, int partition, List<Integer> replicas, int replicationFactor) {
+    String problem = problem(image, replicas, List.of());
+    if (problem != null) {
+      return problem;
+    } else if (replicas.size() != replicationFactor) {
+      return "The manual partition assignment includes a partition with %d replica(s), but this is not consistent with previous partitions, which have %d replica(s)."
+          .formatted(replicas.size(), replicationFactor);
+    } else if (replicas.stream().noneMatch(id -> isActive(image, id))) {
+      return "All brokers specified in the manual partition assignment for partition "
+          + partition
+          + " are fenced or in controlled shutdown.";
+    }
+    return null;
   }
 
   /**
@@ -125,26 +137,39 @@ public final class KraftPlacement {
         return "The manual partition assignment includes broker "
             + id
             + ", but no such broker is registered.";
-      } else if (image.inactiveBrokers().cordoned().contains(id) && !current.contains(id)) {
+
+      } else if (!seen.add(id)) {
+        return "The manual partition assignment includes the broker " + id + " more than once.";
+      }
+    }
+    return cordonProblem(image, replicas, current);
+  }
+
+  /** The part of {@link #problem} that applies in ZooKeeper mode too. */
+  public static @Nullable String cordonProblem(
+      ClusterImage image, List<Integer> replicas, List<Integer> current) {
+    for (int id : replicas) {
+      if (image.isCordoned(id) && !current.contains(id)) {
         return "The manual partition assignment includes broker "
             + id
             + ", but all its log directories are cordoned.";
-      } else if (!seen.add(id)) {
-        return "The manual partition assignment includes the broker " + id + " more than once.";
       }
     }
     return null;
   }
 
-  /** Returns the drained brokers, unless the others are too few. */
+  /** Returns the cordoned brokers, and the drained ones unless the others are too few. */
   private static Set<Integer> avoided(ClusterImage image, int replicationFactor) {
+    Set<Integer> avoided = registered(image);
+    avoided.removeIf(id -> !image.isCordoned(id));
     Set<Integer> drained = image.drainedBrokers();
     Set<Integer> others = registered(image);
+    others.removeAll(avoided);
     others.removeAll(drained);
-    others.removeAll(image.inactiveBrokers().cordoned());
-    return others.size() >= replicationFactor && others.stream().anyMatch(id -> isActive(image, id))
-        ? drained
-        : Set.of();
+    if (others.size() >= replicationFactor && others.stream().anyMatch(id -> isActive(image, id))) {
+      avoided.addAll(drained);
+    }
+    return avoided;
   }
 
   private static Set<Integer> registered(ClusterImage image) {
