@@ -123,7 +123,7 @@ public final class MessageSchema {
   /**
    * Returns a new array with the default value of every field of the message, in declaration order.
    */
-  @Nullable Object[] defaults() {
+  public @Nullable Object[] defaults() {
     @Nullable Object[] values = new @Nullable Object[fields.size()];
     for (FieldSchema field : fields) {
       values[field.index()] = field.defaultValue();
@@ -140,7 +140,7 @@ public final class MessageSchema {
    * Creates an instance of the message's Java record class from the given field values, which are
    * in declaration order.
    */
-  Object construct(@Nullable Object[] values) {
+  public Object construct(@Nullable Object[] values) {
     try {
       return constructor.newInstance(values);
     } catch (ReflectiveOperationException e) {

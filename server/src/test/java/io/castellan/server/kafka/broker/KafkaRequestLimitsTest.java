@@ -2,7 +2,6 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
@@ -202,6 +201,13 @@ class KafkaRequestLimitsTest {
         .get(0);
   }
 
+  private static void assertRejected(@Nullable Record response) {
+    String text = String.valueOf(response);
+    assertTrue(
+        text.contains("errorCode=42") && !text.contains("errorCode=0"),
+        () -> "%.200s".formatted(text));
+  }
+
   private void assertLogged(String text) throws Exception {
     Await.strictly(() -> Files.readString(log).contains(text));
   }
@@ -270,10 +276,10 @@ class KafkaRequestLimitsTest {
   }
 
   @Test
-  void closesConnectionIfResponseExceedsSizeLimit() throws Exception {
+  void rejectsRequestIfResponseExceedsSizeLimit() throws Exception {
     DescribeConfigs.Request.Resource broker =
         new DescribeConfigs.Request.Resource((byte) 4, "0", null);
-    assertNull(
+    assertRejected(
         sendAndReceive(
             ApiKey.DESCRIBE_CONFIGS,
             4,
@@ -324,7 +330,7 @@ class KafkaRequestLimitsTest {
                 Objects.requireNonNull(sendAndReceive(ApiKey.OFFSET_FETCH, 8, repeated.apply(200))))
             .groups()
             .size());
-    assertNull(sendAndReceive(ApiKey.OFFSET_FETCH, 8, repeated.apply(400)));
+    assertRejected(sendAndReceive(ApiKey.OFFSET_FETCH, 8, repeated.apply(400)));
     assertLogged("Name each entry once");
   }
 

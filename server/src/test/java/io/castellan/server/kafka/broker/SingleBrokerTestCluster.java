@@ -17,6 +17,7 @@ import io.castellan.server.storage.StateFile;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.testing.FreePorts;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -147,6 +148,14 @@ final class SingleBrokerTestCluster implements AutoCloseable {
 
   String bootstrap() {
     return "127.0.0.1:" + port;
+  }
+
+  int controllerPort() {
+    return controllerPort;
+  }
+
+  InetSocketAddress address() {
+    return broker.address(0);
   }
 
   String zooKeeperConnect() {

@@ -122,7 +122,10 @@ final class GroupProtocolCheck implements AutoCloseable {
    */
   void disable(KafkaApiHandlerRegistry registry, String reason) {
     log.info("The consumer, share and streams group protocols are disabled: {}", reason);
-    HEARTBEAT_APIS.forEach(api -> registry.capAdvertisedVersion(api, -1));
+    for (ApiKey api : HEARTBEAT_APIS) {
+      registry.serveWhile(api, () -> false);
+      registry.advertiseWhile(api, () -> false);
+    }
   }
 
   /**

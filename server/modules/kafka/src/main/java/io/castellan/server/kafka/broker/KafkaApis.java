@@ -221,12 +221,20 @@ public final class KafkaApis {
         store.topics().assignsTopicIds() ? ApiKey.PRODUCE.maxVersion() : LAST_PRODUCE_BY_NAME);
   }
 
-  private void disableProduceByTopicId() {
+  /** Returns false if no broker can have given a producer a topic without an ID. */
+  private boolean disableProduceByTopicId() {
+    ClusterImage current = image.get();
+    if (config.kraft() != null
+        || (current.brokers().size() == 1
+            && current.topics().values().stream().noneMatch(topic -> topic.id().isZero()))) {
+      return false;
+    }
     if (registry.capAdvertisedVersion(ApiKey.PRODUCE, LAST_PRODUCE_BY_NAME)) {
       log.warn(
           "Lowering the highest advertised Produce version to {}. Later versions require topic IDs, which producers cannot get from brokers older than Kafka 2.8. No action is needed",
           LAST_PRODUCE_BY_NAME);
     }
+    return true;
   }
 
   /**
@@ -274,25 +282,20 @@ public final class KafkaApis {
             groups, image, clock, zkOffsets, config.offsets().metadataMaxBytes()));
     registry.register(OffsetFetch.Request.class, new OffsetFetchHandler(groups, image, zkOffsets));
     registry.register(OffsetDelete.Request.class, new OffsetDeleteHandler(groups, image));
-    if (config.consumerGroups().served()) {
-      registry.register(
-          ConsumerGroupHeartbeat.Request.class,
-          new ConsumerGroupHeartbeatHandler(groups, () -> UUID.randomUUID().toString()));
-      registry.register(
-          ConsumerGroupDescribe.Request.class, new ConsumerGroupDescribeHandler(groups, image));
-    }
-    if (config.streamsGroups().served()) {
-      StreamsInternalTopicCreator internalTopics =
-          new StreamsInternalTopicCreator(metadataCache, store.topics(), config, clock);
-      registry.register(
-          StreamsGroupHeartbeat.Request.class,
-          new StreamsGroupHeartbeatHandler(groups, internalTopics));
-      registry.register(
-          StreamsGroupDescribe.Request.class, new StreamsGroupDescribeHandler(groups));
-      registry.register(
-          StreamsGroupTopologyDescriptionUpdate.Request.class,
-          new StreamsGroupTopologyDescriptionUpdateHandler());
-    }
+    registry.register(
+        ConsumerGroupHeartbeat.Request.class,
+        new ConsumerGroupHeartbeatHandler(groups, () -> UUID.randomUUID().toString()));
+    registry.register(
+        ConsumerGroupDescribe.Request.class, new ConsumerGroupDescribeHandler(groups, image));
+    StreamsInternalTopicCreator internalTopics =
+        new StreamsInternalTopicCreator(metadataCache, store.topics(), config, clock);
+    registry.register(
+        StreamsGroupHeartbeat.Request.class,
+        new StreamsGroupHeartbeatHandler(groups, internalTopics));
+    registry.register(StreamsGroupDescribe.Request.class, new StreamsGroupDescribeHandler(groups));
+    registry.register(
+        StreamsGroupTopologyDescriptionUpdate.Request.class,
+        new StreamsGroupTopologyDescriptionUpdateHandler());
   }
 
   /**
@@ -301,29 +304,27 @@ public final class KafkaApis {
    */
   void serveShareGroups(BrokerCoordinators coordinators, HostedPartitionRegistry partitions) {
     ShareService shares = coordinators.shares();
-    if (config.shareGroups().served()) {
-      CoordinatorRouter<GroupCoordinatorShard> groups = coordinators.groups().shards();
-      ShareSessionCache sessions = new ShareSessionCache(config.shareGroups().maxSessions());
-      registry.register(
-          ShareFetch.Request.class,
-          new ShareFetchHandler(
-              partitions, cluster, shares.sharePartitions(), sessions, config.fetch().maxBytes()));
-      registry.register(
-          ShareAcknowledge.Request.class,
-          new ShareAcknowledgeHandler(partitions, cluster, shares.sharePartitions(), sessions));
-      registry.register(ShareGroupHeartbeat.Request.class, new ShareGroupHeartbeatHandler(groups));
-      registry.register(
-          ShareGroupDescribe.Request.class, new ShareGroupDescribeHandler(groups, image));
-      registry.register(
-          DescribeShareGroupOffsets.Request.class,
-          new DescribeShareGroupOffsetsHandler(groups, image, shares.store(), shares.logEnds()));
-      registry.register(
-          AlterShareGroupOffsets.Request.class,
-          new AlterShareGroupOffsetsHandler(groups, image, shares.store()));
-      registry.register(
-          DeleteShareGroupOffsets.Request.class,
-          new DeleteShareGroupOffsetsHandler(groups, image, shares.store()));
-    }
+    CoordinatorRouter<GroupCoordinatorShard> groups = coordinators.groups().shards();
+    ShareSessionCache sessions = new ShareSessionCache(config.shareGroups().maxSessions());
+    registry.register(
+        ShareFetch.Request.class,
+        new ShareFetchHandler(
+            partitions, cluster, shares.sharePartitions(), sessions, config.fetch().maxBytes()));
+    registry.register(
+        ShareAcknowledge.Request.class,
+        new ShareAcknowledgeHandler(partitions, cluster, shares.sharePartitions(), sessions));
+    registry.register(ShareGroupHeartbeat.Request.class, new ShareGroupHeartbeatHandler(groups));
+    registry.register(
+        ShareGroupDescribe.Request.class, new ShareGroupDescribeHandler(groups, image));
+    registry.register(
+        DescribeShareGroupOffsets.Request.class,
+        new DescribeShareGroupOffsetsHandler(groups, image, shares.store(), shares.logEnds()));
+    registry.register(
+        AlterShareGroupOffsets.Request.class,
+        new AlterShareGroupOffsetsHandler(groups, image, shares.store()));
+    registry.register(
+        DeleteShareGroupOffsets.Request.class,
+        new DeleteShareGroupOffsetsHandler(groups, image, shares.store()));
     CoordinatorRouter<ShareCoordinatorShard> shards = shares.shards();
     registry.register(
         InitializeShareGroupState.Request.class, new InitializeShareGroupStateHandler(shards));

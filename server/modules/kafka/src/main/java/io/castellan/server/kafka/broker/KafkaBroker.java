@@ -400,6 +400,7 @@ public final class KafkaBroker implements AutoCloseable {
     apis.serveLogs(data.storage, data.replication.throttle("leader"), data.reads, clock);
     apis.serveGroups(coordinators.groups().shards(), clock);
     apis.serveShareGroups(coordinators, partitions);
+    new GroupProtocolGate(network.apiTable(), config, lifecycle().metadataCache()::image).install();
     apis.serveTransactions(coordinators, partitions, verifiesPartitions, clock);
     apis.serveAdmin(stored.listenerReconfigurer, stored.unsupported);
     apis.serveSecurity(stored.acls, auth().tokens());

@@ -4,8 +4,6 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.concurrent.Executor;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs CPU-heavy requests on a separate thread pool. The pool is distinct from the event loops and
@@ -14,7 +12,6 @@ import org.slf4j.LoggerFactory;
  * outstanding requests.
  */
 public final class CpuHeavyRequestExecutor {
-  private static final Logger log = LoggerFactory.getLogger(CpuHeavyRequestExecutor.class);
 
   /**
    * Requests with at least this many entries run on a separate thread pool, because they would
@@ -47,12 +44,7 @@ public final class CpuHeavyRequestExecutor {
               try {
                 work.run();
               } catch (RuntimeException | StackOverflowError e) {
-                log.error(
-                    "Unexpected error while handling a Kafka request; closing the connection"
-                        + " request=[{}]",
-                    context,
-                    e);
-                responder.close("unexpected error in the request handler");
+                responder.fail(context, e);
               }
             });
   }

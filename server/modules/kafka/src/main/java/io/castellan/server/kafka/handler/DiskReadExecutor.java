@@ -4,15 +4,12 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs requests that read files on threads that may block on disk I/O, because a blocked event loop
  * would stall all of its connections. Thread-safe.
  */
 public final class DiskReadExecutor {
-  private static final Logger log = LoggerFactory.getLogger(DiskReadExecutor.class);
 
   private final Executor executor;
 
@@ -29,12 +26,7 @@ public final class DiskReadExecutor {
           try {
             response = work.get();
           } catch (RuntimeException e) {
-            log.error(
-                "Unexpected error while handling a Kafka request; closing the connection"
-                    + " request=[{}]",
-                context,
-                e);
-            responder.close("unexpected error in the request handler");
+            responder.fail(context, e);
             return;
           }
           responder.send(response);

@@ -6,9 +6,9 @@ import io.castellan.server.kafka.security.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requires {@code ClusterAction} for inter-broker APIs; a connection that lacks it is closed. All
- * other APIs are authorized per resource by their handlers. The switch is exhaustive, so a new API
- * does not compile until it is classified.
+ * Requires {@code ClusterAction} for inter-broker APIs. All other APIs are authorized per resource
+ * by their handlers. The switch is exhaustive, so a new API does not compile until it is
+ * classified.
  */
 final class InterBrokerApiAuthorizer {
   private InterBrokerApiAuthorizer() {}

@@ -7,7 +7,8 @@ import io.castellan.server.metrics.MetricRegistry;
  * per-request state. It is called on the connection's event loop and must not block. It may respond
  * immediately, or later from any thread.
  *
- * <p>An exception from a handler is a bug: it is logged and closes that connection only.
+ * <p>An exception from a handler is a bug: it is logged, and the request fails with {@code
+ * UNKNOWN_SERVER_ERROR}.
  *
  * @param <Q> the request record
  * @param <R> the response record

@@ -1,6 +1,9 @@
 package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.metrics.MetricRegistry;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +47,30 @@ public record KafkaApiHandlerBinding<Q extends Record, R extends Record>(
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException(requestType.getName() + " has no response record", e);
     }
+  }
+
+  /** Returns a binding that fails each request with an error unless a condition holds. */
+  KafkaApiHandlerBinding<Q, R> guarded(BooleanSupplier allowed, ErrorCode error) {
+    return new KafkaApiHandlerBinding<>(
+        api,
+        requestType,
+        responseType,
+        new KafkaApiHandler<>() {
+          @Override
+          public void handle(
+              RequestContext context, Q request, KafkaRequestResponder<R> responder) {
+            if (allowed.getAsBoolean()) {
+              handler.handle(context, request, responder);
+            } else {
+              responder.sendError(error);
+            }
+          }
+
+          @Override
+          public void declareMetrics(MetricRegistry metrics) {
+            handler.declareMetrics(metrics);
+          }
+        });
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.metrics.MetricRegistry;
 import java.util.Collection;
 import java.util.Collections;
@@ -8,6 +9,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +68,7 @@ public final class KafkaApiHandlerRegistry {
   private final Map<ApiKey, ServedApi> table = new EnumMap<>(ApiKey.class);
 
   private final Map<ApiKey, Short> maxAdvertisedVersions = new ConcurrentHashMap<>();
+  private final Map<ApiKey, BooleanSupplier> advertised = new EnumMap<>(ApiKey.class);
   private volatile @Nullable PeerUpgrade peerUpgrade;
   private Collection<ServedApi> controllerApis = List.of();
 
@@ -100,6 +103,23 @@ public final class KafkaApiHandlerRegistry {
     register(requestType, handler);
   }
 
+  /** Makes a registered API respond with {@code UNSUPPORTED_VERSION} whenever it is not enabled. */
+  public void serveWhile(ApiKey api, BooleanSupplier enabled) {
+    table.computeIfPresent(
+        api,
+        (key, served) ->
+            new ServedApi(
+                served.binding().guarded(enabled, ErrorCode.UNSUPPORTED_VERSION),
+                served.minVersion(),
+                served.maxVersion(),
+                served.metrics()));
+  }
+
+  /** Leaves an API out of ApiVersions responses whenever it is not enabled. */
+  public void advertiseWhile(ApiKey api, BooleanSupplier enabled) {
+    advertised.put(api, enabled);
+  }
+
   private void add(KafkaApiHandlerBinding<?, ?> binding, int maxVersion) {
     ApiKey api = binding.api();
     if (!api.serves(maxVersion)) {
@@ -130,6 +150,10 @@ public final class KafkaApiHandlerRegistry {
    * at all, the result is less than its minimum version.
    */
   public short maxAdvertisedVersion(ServedApi served) {
+    BooleanSupplier enabled = advertised.get(served.api());
+    if (enabled != null && !enabled.getAsBoolean()) {
+      return -1;
+    }
     return maxAdvertisedVersions.getOrDefault(served.api(), served.maxVersion());
   }
 

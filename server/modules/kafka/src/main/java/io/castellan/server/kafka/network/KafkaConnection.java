@@ -205,13 +205,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
     lastClientId = header.clientId();
     String rejectionReason = authenticator.rejectionReason(header.apiKey());
-    if (rejectionReason == null) {
-      rejectionReason =
-          InterBrokerApiAuthorizer.denialReason(
-              listenerContext.authorizer(), identity(), header.apiKey());
-    }
     if (rejectionReason != null) {
       frame.release();
+      if (authenticator.isExchangingTokens()) {
+        tryRefuse(ctx, header, ErrorCode.ILLEGAL_SASL_STATE);
+      }
       closeWithReason(rejectionReason);
       return;
     }
@@ -223,7 +221,14 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
     KafkaApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
     if (served != null && served.serves(header.apiVersion())) {
-      dispatch(ctx, served.binding(), served.metrics(), header, frame);
+      String denial =
+          InterBrokerApiAuthorizer.denialReason(
+              listenerContext.authorizer(), identity(), header.apiKey());
+      if (denial == null) {
+        dispatch(ctx, served.binding(), served.metrics(), header, frame);
+      } else {
+        deny(ctx, served, header, frame, denial);
+      }
       return;
     }
     frame.release();
@@ -241,6 +246,53 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     } else {
       closeWithReason("unsupported API %s".formatted(header.apiKey()));
     }
+  }
+
+  /** Decodes the request only if it must, because the controller's requests have laxer limits. */
+  private void deny(
+      ChannelHandlerContext ctx,
+      KafkaApiHandlerRegistry.ServedApi served,
+      RequestHeader header,
+      ByteBuf frame,
+      String reason) {
+    log.warn(
+        "Refused a {} listener={} peer={}", reason, identity().listenerName(), identity().peer());
+    ErrorCode error = ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+    if (tryRefuse(ctx, header, error)) {
+      frame.release();
+    } else {
+      dispatch(ctx, served.binding().guarded(() -> false, error), served.metrics(), header, frame);
+    }
+  }
+
+  /**
+   * Responds without decoding the request. Returns false if the response has no top-level error
+   * code.
+   */
+  private boolean tryRefuse(ChannelHandlerContext ctx, RequestHeader header, ErrorCode error) {
+    KafkaApiHandlerRegistry.ServedApi served = handlers.find(header.apiKey());
+    return served != null
+        && served.serves(header.apiVersion())
+        && tryRefuse(
+            ctx, header, error, codecs.of(served.binding().responseType(), header.apiVersion()));
+  }
+
+  private <R extends Record> boolean tryRefuse(
+      ChannelHandlerContext ctx, RequestHeader header, ErrorCode error, Codec<R> codec) {
+    R response = ErrorResponses.of(codec, null, error, null);
+    if (response != null) {
+      responses
+          .next(0, NON_PRODUCE_WEIGHT)
+          .send(
+              OutboundFrame.response(
+                  ctx.alloc(),
+                  header.apiKey(),
+                  header.apiVersion(),
+                  header.correlationId(),
+                  codec,
+                  response));
+    }
+    return response != null;
   }
 
   private void upgradeToPeer(ChannelHandlerContext ctx) {
@@ -325,6 +377,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       closing |=
           RequestRejector.reject(
               context,
+              null,
               e,
               codecs.of(binding.responseType(), header.apiVersion()),
               ctx.alloc(),
@@ -369,11 +422,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                   ? new RequestLog<>(requestLog, context, request, responder)
                   : responder);
     } catch (RuntimeException | StackOverflowError failure) {
-      log.error(
-          "Unexpected error while handling a Kafka request; closing the connection request=[{}]",
-          context,
-          failure);
-      responder.close("unexpected error in the request handler");
+      responder.fail(context, failure);
     }
     taskBatcher.produceTimer = null;
   }

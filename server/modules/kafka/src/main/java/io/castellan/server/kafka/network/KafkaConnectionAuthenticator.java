@@ -112,6 +112,10 @@ public final class KafkaConnectionAuthenticator {
     return state == State.FAILED;
   }
 
+  boolean isExchangingTokens() {
+    return state == State.AUTHENTICATE;
+  }
+
   /** Returns why the request is not allowed in the current state, or null if it is allowed. */
   @Nullable String rejectionReason(ApiKey api) {
     boolean isHandshake = api == ApiKey.SASL_HANDSHAKE;

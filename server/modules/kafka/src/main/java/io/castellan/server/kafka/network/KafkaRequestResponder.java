@@ -1,5 +1,8 @@
 package io.castellan.server.kafka.network;
 
+import io.castellan.kafka.protocol.ErrorCode;
+import org.slf4j.LoggerFactory;
+
 /**
  * Completes one Kafka request. Call exactly one method, once, from any thread. Later calls are
  * ignored and release the buffers of their response.
@@ -27,8 +30,25 @@ public interface KafkaRequestResponder<R extends Record> {
   void close(String reason);
 
   /**
+   * Fails the whole request with one error, or closes the connection if the response has no place
+   * for it.
+   */
+  default void sendError(ErrorCode error) {
+    close("the request failed with " + error);
+  }
+
+  /**
+   * Logs a handler's unexpected exception, and fails the request with {@code UNKNOWN_SERVER_ERROR}.
+   */
+  default void fail(RequestContext context, Throwable cause) {
+    LoggerFactory.getLogger(KafkaRequestResponder.class)
+        .error("Unexpected error while handling a Kafka request request=[{}]", context, cause);
+    sendError(ErrorCode.UNKNOWN_SERVER_ERROR);
+  }
+
+  /**
    * Rejects a request that exceeds one of the {@link KafkaResourceLimits}. Sends an error if the
-   * response has a top-level error code, and otherwise closes the connection.
+   * response has a place for it, and otherwise closes the connection.
    *
    * @param reason names the limit and a remedy
    */

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
@@ -29,6 +30,7 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
   private final IntConsumer throttler;
   private final long startNanos;
   private final AtomicBoolean completed = new AtomicBoolean();
+  private boolean failed;
 
   /**
    * Creates the responder for one request.
@@ -78,7 +80,10 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
     } catch (RequestLimitExceededException e) {
       reject(e);
       return;
-    } catch (RuntimeException | OutOfMemoryError encodeFailure) {
+    } catch (RuntimeException encodeFailure) {
+      fail(context, encodeFailure);
+      return;
+    } catch (OutOfMemoryError encodeFailure) {
       // Running out of direct memory must close only this connection and not stop the calling lane.
       log.error(
           "Failed to encode the response, closing the connection request=[{}]",
@@ -145,12 +150,29 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
   }
 
   @Override
+  public void sendError(ErrorCode error) {
+    // A second call means that the error itself could not be encoded.
+    R response = failed ? null : ErrorResponses.of(codec, context.body, error, null);
+    failed = true;
+    if (response == null) {
+      close("the request failed with " + error);
+    } else if (context.api() == ApiKey.SASL_HANDSHAKE
+        || context.api() == ApiKey.SASL_AUTHENTICATE) {
+      sendAndClose(response);
+    } else {
+      send(response);
+    }
+  }
+
+  @Override
   public void reject(String reason) {
     reject(new RequestLimitExceededException(reason, false));
   }
 
   private void reject(RequestLimitExceededException reason) {
-    complete(() -> RequestRejector.reject(context, reason, codec, allocator, responseSlot));
+    complete(
+        () ->
+            RequestRejector.reject(context, context.body, reason, codec, allocator, responseSlot));
   }
 
   @Override

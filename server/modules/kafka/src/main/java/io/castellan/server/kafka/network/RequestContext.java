@@ -45,6 +45,11 @@ public final class RequestContext {
   /** Estimated heap size of the decoded request. Set before a handler sees the request. */
   private long decodedBytes;
 
+  /**
+   * The decoded request, for {@link ErrorResponses}. Null unless it may be kept until the response.
+   */
+  @Nullable Record body;
+
   private boolean reservedAsLarge;
   private volatile boolean repeatsResults;
 
@@ -131,6 +136,7 @@ public final class RequestContext {
       LargeMessageMemoryLimiter.INSTANCE.reserveRequest(decodedBytes, limits);
       reservedAsLarge = true;
     }
+    body = isRetainedUntilResponse(api()) ? request : null;
     return request;
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.json.JsonFactories;
@@ -78,6 +79,12 @@ final class RequestLog<R extends Record> implements KafkaRequestResponder<R> {
   public void sendNoResponse() {
     log(null);
     responder.sendNoResponse();
+  }
+
+  @Override
+  public void sendError(ErrorCode error) {
+    log(null);
+    responder.sendError(error);
   }
 
   @Override

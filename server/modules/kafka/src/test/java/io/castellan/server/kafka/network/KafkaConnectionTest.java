@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.JoinGroup;
 import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
@@ -57,6 +58,11 @@ class KafkaConnectionTest {
         JoinGroup.Request.class, (context, request, responder) -> joins.add(responder));
     handlers.<SyncGroup.Request, SyncGroup.Response>register(
         SyncGroup.Request.class, (context, request, responder) -> syncs.add(responder));
+    handlers.<DescribeGroups.Request, DescribeGroups.Response>register(
+        DescribeGroups.Request.class,
+        (context, request, responder) -> {
+          throw new IllegalStateException("a bug");
+        });
     KafkaConnectionIdentity identity =
         new KafkaConnectionIdentity(
             "PLAINTEXT",
@@ -155,6 +161,41 @@ class KafkaConnectionTest {
     assertEquals(
         ErrorCode.REBALANCE_IN_PROGRESS.code(), receive(SyncGroup.Response.class).errorCode());
     assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void handlerThatThrowsFailsOnlyItsRequest() {
+    startupGate.open();
+    send(
+        ApiKey.DESCRIBE_GROUPS,
+        DescribeGroups.Request.class,
+        new DescribeGroups.Request(List.of("a", "b"), false));
+    advanceTime(0);
+
+    assertEquals(
+        List.of("a -1", "b -1"),
+        receive(DescribeGroups.Response.class).groups().stream()
+            .map(group -> group.groupId() + " " + group.errorCode())
+            .toList());
+    assertTrue(connection.isOpen());
+  }
+
+  @Test
+  void responseThatItsVersionCannotHoldBecomesAnError() {
+    startupGate.open();
+    send(
+        ApiKey.JOIN_GROUP,
+        JoinGroup.Request.class,
+        new JoinGroup.Request("group", 1, 1, "member", null, "consumer", List.of(), null));
+    // The protocol's name may be null only from version 7.
+    joins
+        .get(0)
+        .send(new JoinGroup.Response(0, (short) 0, 1, null, null, "", false, "", List.of()));
+    advanceTime(0);
+
+    assertEquals(
+        ErrorCode.UNKNOWN_SERVER_ERROR.code(), receive(JoinGroup.Response.class).errorCode());
+    assertTrue(connection.isOpen());
   }
 
   @Test

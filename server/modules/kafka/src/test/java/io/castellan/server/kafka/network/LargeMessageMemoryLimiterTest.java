@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.Codecs;
@@ -114,7 +115,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   private static <R extends Record> boolean encodeError(Codec<R> codec) {
-    R response = RequestRejector.errorResponse(codec, "why");
+    R response = ErrorResponses.of(codec, null, ErrorCode.INVALID_REQUEST, "why");
     if (response != null) {
       ByteBuf bytes = Unpooled.buffer();
       codec.write(response, bytes);

@@ -1,14 +1,18 @@
 package io.castellan.server.kafka.handler.admin;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.kafka.protocol.message.ElectLeaders.Response.PartitionResult;
 import io.castellan.kafka.protocol.message.ElectLeaders.Response.ReplicaElectionResult;
+import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.membership.ControllerAccess;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.network.ErrorResponses;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -43,8 +47,14 @@ public final class ElectLeadersHandler
       ElectLeaders.Request request,
       KafkaRequestResponder<ElectLeaders.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
+      // Version 0 has errors only for partitions.
       responder.send(
-          new ElectLeaders.Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
+          requireNonNull(
+              ErrorResponses.of(
+                  Codecs.interpreted().of(ElectLeaders.Response.class, context.version()),
+                  request,
+                  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+                  null)));
       return;
     }
     if (request.electionType() < 0 || request.electionType() >= TYPES.length) {

@@ -14,8 +14,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A Fetch request in progress: reads its partitions and, if too few bytes are available, waits and
@@ -23,7 +21,6 @@ import org.slf4j.LoggerFactory;
  * that may block on disk.
  */
 final class DelayedFetch {
-  private static final Logger log = LoggerFactory.getLogger(DelayedFetch.class);
 
   private static final ClientQuotaType QUOTA_KEY = ClientQuotaType.CONSUMER_BYTE_RATE;
 
@@ -113,13 +110,12 @@ final class DelayedFetch {
   }
 
   /**
-   * Closes the connection after an unexpected exception. When the fetch resumes after a delay or on
+   * Fails the fetch after an unexpected exception. When the fetch resumes after a delay or on
    * another thread, no caller would catch the exception, and the connection would hang.
    */
   private void fail(FetchRequestLogReader attempt, RuntimeException e) {
-    log.error("Unexpected error while handling a fetch request=[{}]", context, e);
     attempt.discard();
-    responder.close("unexpected error while handling a fetch");
+    responder.fail(context, e);
   }
 
   private boolean canComplete(FetchRequestLogReader attempt) {

@@ -96,11 +96,7 @@ public final class ListOffsetsHandler
                   if (failure == null) {
                     responder.send(response);
                   } else {
-                    log.error(
-                        "Unexpected error while handling a ListOffsets request; closing the connection request=[{}]",
-                        context,
-                        failure);
-                    responder.close("unexpected error in the request handler");
+                    responder.fail(context, failure);
                   }
                 });
   }

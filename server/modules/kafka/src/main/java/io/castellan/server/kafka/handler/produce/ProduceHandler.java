@@ -8,6 +8,7 @@ import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import java.util.function.BooleanSupplier;
 
 /**
  * Handles Produce: appends record batches to the partitions that this broker leads.
@@ -28,7 +29,7 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
 
   private final LocalPartitionLookup partitions;
   private final TxnVerifyingBatchAppender appender;
-  private final Runnable onTopicWithoutId;
+  private final BooleanSupplier onTopicWithoutId;
 
   /**
    * Creates the handler.
@@ -38,13 +39,13 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
    * @param appender appends the batches
    * @param onTopicWithoutId called when a producer sends the all-zero topic ID. It should make the
    *     broker stop advertising Produce version 13 and later, so that the producer uses topic names
-   *     after it reconnects.
+   *     after it reconnects. If it returns false instead, the ID is unknown like any other.
    */
   public ProduceHandler(
       HostedPartitionRegistry registry,
       ClusterMetadataLookup cluster,
       TxnVerifyingBatchAppender appender,
-      Runnable onTopicWithoutId) {
+      BooleanSupplier onTopicWithoutId) {
     this.onTopicWithoutId = onTopicWithoutId;
     this.appender = appender;
     this.partitions = new LocalPartitionLookup(registry, cluster);
@@ -55,8 +56,9 @@ public final class ProduceHandler implements KafkaApiHandler<Produce.Request, Pr
       RequestContext context,
       Produce.Request request,
       KafkaRequestResponder<Produce.Response> responder) {
-    if (context.version() >= FIRST_WITH_TOPIC_IDS && hasTopicWithoutId(request)) {
-      onTopicWithoutId.run();
+    if (context.version() >= FIRST_WITH_TOPIC_IDS
+        && hasTopicWithoutId(request)
+        && onTopicWithoutId.getAsBoolean()) {
       // A topic in the request has the all-zero topic ID. Close the connection instead of returning
       // an error, because the producer could not tell which topic an error for that ID refers to.
       responder.close("the Produce request has a topic without a topic ID");

@@ -139,9 +139,11 @@ final class BrokerSession {
             heartbeatNow();
             done.accept(null);
           } else if ((error == ErrorCode.DUPLICATE_BROKER_REGISTRATION
+                  || error == ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+                  || error == ErrorCode.UNKNOWN_SERVER_ERROR
                   || error == ErrorCode.REQUEST_TIMED_OUT)
               && lane.clock().monotonicMs() < deadlineMs) {
-            // The session of a process that was killed has to expire first.
+            // The session of a process that was killed has to expire first, or an ACL to arrive.
             lane.schedule(
                 REGISTRATION_RETRY_MS, () -> register(endpoints, previousEpoch, deadlineMs, done));
           } else {

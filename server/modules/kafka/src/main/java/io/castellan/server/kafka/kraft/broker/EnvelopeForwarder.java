@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.kraft.broker;
 
-import io.castellan.kafka.protocol.ApiKey;
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -12,6 +13,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.network.ErrorResponses;
 import io.castellan.server.kafka.network.ForwardedPrincipal;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.RequestContext;
@@ -173,14 +175,14 @@ final class EnvelopeForwarder {
     }
   }
 
-  private static <Q extends Record, R extends Record> R failure(
+  private <Q extends Record, R extends Record> R failure(
       ForwardedApi<Q, R> api,
       RequestContext context,
       Q request,
       ErrorCode error,
       @Nullable String message) {
-    // Version 0 of ElectLeaders has no place for an error of the whole request.
-    boolean hasErrorField = api.key() != ApiKey.ELECT_LEADERS || context.version() > 0;
-    return api.failure().of(request, (hasErrorField ? error : ErrorCode.NONE).code(), message);
+    return requireNonNull(
+        ErrorResponses.of(
+            codecs.of(api.responseType(), context.version()), request, error, message));
   }
 }

@@ -3,8 +3,6 @@ package io.castellan.server.kafka.kraft.broker;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.kafka.protocol.ApiKey;
-import io.castellan.kafka.protocol.Bytes;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AddRaftVoter;
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.AlterConfigs;
@@ -33,41 +31,24 @@ import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An API that brokers forward to the controller (KIP-590).
  *
- * @param failure builds the response that gives the whole request one error
  * @param topics lists the topics that a request would change
  */
 public record ForwardedApi<Q extends Record, R extends Record>(
     Class<Q> requestType,
     Class<R> responseType,
-    Failure<Q, R> failure,
     BiFunction<Q, ClusterImage, Stream<String>> topics) {
   private static final byte TOPIC = ConfigTarget.Type.TOPIC.code();
-
-  /** Builds an error response. */
-  interface Failure<Q, R> {
-    R of(Q request, short error, @Nullable String message);
-  }
 
   static final ForwardedApi<AlterConfigs.Request, AlterConfigs.Response> ALTER_CONFIGS =
       new ForwardedApi<>(
           AlterConfigs.Request.class,
           AlterConfigs.Response.class,
-          (request, error, message) ->
-              new AlterConfigs.Response(
-                  0,
-                  each(
-                      request.resources(),
-                      r ->
-                          new AlterConfigs.Response.ResourceResponse(
-                              error, message, r.resourceType(), r.resourceName()))),
           (request, image) ->
               request.resources().stream()
                   .filter(r -> r.resourceType() == TOPIC)
@@ -78,14 +59,6 @@ public record ForwardedApi<Q extends Record, R extends Record>(
           new ForwardedApi<>(
               IncrementalAlterConfigs.Request.class,
               IncrementalAlterConfigs.Response.class,
-              (request, error, message) ->
-                  new IncrementalAlterConfigs.Response(
-                      0,
-                      each(
-                          request.resources(),
-                          r ->
-                              new IncrementalAlterConfigs.Response.AlterConfigsResourceResponse(
-                                  error, message, r.resourceType(), r.resourceName()))),
               (request, image) ->
                   request.resources().stream()
                       .filter(r -> r.resourceType() == TOPIC)
@@ -98,40 +71,10 @@ public record ForwardedApi<Q extends Record, R extends Record>(
           new ForwardedApi<>(
               CreateTopics.Request.class,
               CreateTopics.Response.class,
-              (request, error, message) ->
-                  new CreateTopics.Response(
-                      0,
-                      each(
-                          request.topics(),
-                          t ->
-                              new CreateTopics.Response.CreatableTopicResult(
-                                  t.name(),
-                                  Uuid.ZERO,
-                                  error,
-                                  message,
-                                  (short) 0,
-                                  -1,
-                                  (short) -1,
-                                  null))),
               (request, image) -> request.topics().stream().map(t -> t.name())),
           new ForwardedApi<>(
               DeleteTopics.Request.class,
               DeleteTopics.Response.class,
-              (request, error, message) ->
-                  new DeleteTopics.Response(
-                      0,
-                      Stream.concat(
-                              request.topicNames().stream()
-                                  .map(
-                                      name ->
-                                          new DeleteTopics.Response.DeletableTopicResult(
-                                              name, Uuid.ZERO, error, message)),
-                              request.topics().stream()
-                                  .map(
-                                      t ->
-                                          new DeleteTopics.Response.DeletableTopicResult(
-                                              t.name(), t.topicId(), error, message)))
-                          .toList()),
               (request, image) ->
                   Stream.concat(
                       request.topicNames().stream(),
@@ -139,134 +82,26 @@ public record ForwardedApi<Q extends Record, R extends Record>(
           new ForwardedApi<>(
               CreatePartitions.Request.class,
               CreatePartitions.Response.class,
-              (request, error, message) ->
-                  new CreatePartitions.Response(
-                      0,
-                      each(
-                          request.topics(),
-                          t ->
-                              new CreatePartitions.Response.TopicResult(t.name(), error, message))),
               (request, image) -> request.topics().stream().map(t -> t.name())),
           new ForwardedApi<>(
               AlterPartitionReassignments.Request.class,
               AlterPartitionReassignments.Response.class,
-              (request, error, message) ->
-                  new AlterPartitionReassignments.Response(
-                      0,
-                      true,
-                      (short) 0,
-                      null,
-                      each(
-                          request.topics(),
-                          t ->
-                              new AlterPartitionReassignments.Response.ReassignableTopicResponse(
-                                  t.name(),
-                                  each(
-                                      t.partitions(),
-                                      p ->
-                                          new AlterPartitionReassignments.Response
-                                              .ReassignablePartitionResponse(
-                                              p.partitionIndex(), error, message))))),
               (request, image) -> request.topics().stream().map(t -> t.name())),
-          of(
-              ListPartitionReassignments.Request.class,
-              ListPartitionReassignments.Response.class,
-              (request, error, message) ->
-                  new ListPartitionReassignments.Response(0, error, message, List.of())),
-          of(
-              ElectLeaders.Request.class,
-              ElectLeaders.Response.class,
-              (request, error, message) -> new ElectLeaders.Response(0, error, List.of())),
-          of(
-              CreateAcls.Request.class,
-              CreateAcls.Response.class,
-              (request, error, message) ->
-                  new CreateAcls.Response(
-                      0,
-                      each(
-                          request.creations(),
-                          c -> new CreateAcls.Response.AclCreationResult(error, message)))),
-          of(
-              DeleteAcls.Request.class,
-              DeleteAcls.Response.class,
-              (request, error, message) ->
-                  new DeleteAcls.Response(
-                      0,
-                      each(
-                          request.filters(),
-                          f -> new DeleteAcls.Response.FilterResult(error, message, List.of())))),
-          of(
-              AlterClientQuotas.Request.class,
-              AlterClientQuotas.Response.class,
-              (request, error, message) ->
-                  new AlterClientQuotas.Response(
-                      0,
-                      each(
-                          request.entries(),
-                          e ->
-                              new AlterClientQuotas.Response.EntryData(
-                                  error,
-                                  message,
-                                  each(
-                                      e.entity(),
-                                      part ->
-                                          new AlterClientQuotas.Response.EntityData(
-                                              part.entityType(), part.entityName())))))),
-          of(
-              AlterUserScramCredentials.Request.class,
-              AlterUserScramCredentials.Response.class,
-              (request, error, message) ->
-                  new AlterUserScramCredentials.Response(
-                      0,
-                      Stream.concat(
-                              request.deletions().stream().map(d -> d.name()),
-                              request.upsertions().stream().map(u -> u.name()))
-                          .distinct()
-                          .map(
-                              user ->
-                                  new AlterUserScramCredentials.Response.Result(
-                                      user, error, message))
-                          .toList())),
-          of(
-              CreateDelegationToken.Request.class,
-              CreateDelegationToken.Response.class,
-              (request, error, message) ->
-                  new CreateDelegationToken.Response(
-                      error, "", "", "", "", -1, -1, -1, "", Bytes.EMPTY, 0)),
-          of(
-              RenewDelegationToken.Request.class,
-              RenewDelegationToken.Response.class,
-              (request, error, message) -> new RenewDelegationToken.Response(error, -1, 0)),
-          of(
-              ExpireDelegationToken.Request.class,
-              ExpireDelegationToken.Response.class,
-              (request, error, message) -> new ExpireDelegationToken.Response(error, -1, 0)),
-          of(
-              UpdateFeatures.Request.class,
-              UpdateFeatures.Response.class,
-              (request, error, message) ->
-                  new UpdateFeatures.Response(0, error, message, List.of())),
-          of(
-              DescribeQuorum.Request.class,
-              DescribeQuorum.Response.class,
-              (request, error, message) ->
-                  new DescribeQuorum.Response(error, message, List.of(), List.of())),
-          of(
-              UnregisterBroker.Request.class,
-              UnregisterBroker.Response.class,
-              (request, error, message) -> new UnregisterBroker.Response(0, error, message)),
-          of(
-              UnregisterController.Request.class,
-              UnregisterController.Response.class,
-              (request, error, message) -> new UnregisterController.Response(0, error, message)),
-          of(
-              AddRaftVoter.Request.class,
-              AddRaftVoter.Response.class,
-              (request, error, message) -> new AddRaftVoter.Response(0, error, message)),
-          of(
-              RemoveRaftVoter.Request.class,
-              RemoveRaftVoter.Response.class,
-              (request, error, message) -> new RemoveRaftVoter.Response(0, error, message)));
+          of(ListPartitionReassignments.Request.class, ListPartitionReassignments.Response.class),
+          of(ElectLeaders.Request.class, ElectLeaders.Response.class),
+          of(CreateAcls.Request.class, CreateAcls.Response.class),
+          of(DeleteAcls.Request.class, DeleteAcls.Response.class),
+          of(AlterClientQuotas.Request.class, AlterClientQuotas.Response.class),
+          of(AlterUserScramCredentials.Request.class, AlterUserScramCredentials.Response.class),
+          of(CreateDelegationToken.Request.class, CreateDelegationToken.Response.class),
+          of(RenewDelegationToken.Request.class, RenewDelegationToken.Response.class),
+          of(ExpireDelegationToken.Request.class, ExpireDelegationToken.Response.class),
+          of(UpdateFeatures.Request.class, UpdateFeatures.Response.class),
+          of(DescribeQuorum.Request.class, DescribeQuorum.Response.class),
+          of(UnregisterBroker.Request.class, UnregisterBroker.Response.class),
+          of(UnregisterController.Request.class, UnregisterController.Response.class),
+          of(AddRaftVoter.Request.class, AddRaftVoter.Response.class),
+          of(RemoveRaftVoter.Request.class, RemoveRaftVoter.Response.class));
 
   /** Returns the keys of all APIs that are forwarded. */
   public static Set<ApiKey> keys() {
@@ -288,13 +123,8 @@ public record ForwardedApi<Q extends Record, R extends Record>(
   }
 
   private static <Q extends Record, R extends Record> ForwardedApi<Q, R> of(
-      Class<Q> requestType, Class<R> responseType, Failure<Q, R> failure) {
-    return new ForwardedApi<>(
-        requestType, responseType, failure, (request, image) -> Stream.empty());
-  }
-
-  private static <T, U> List<U> each(List<T> entries, Function<T, U> result) {
-    return entries.stream().map(result).toList();
+      Class<Q> requestType, Class<R> responseType) {
+    return new ForwardedApi<>(requestType, responseType, (request, image) -> Stream.empty());
   }
 
   private static String nameOf(

@@ -3,10 +3,8 @@ package io.castellan.server.kafka.kraft.broker;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ApiVersions;
-import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.config.BrokerConfig;
@@ -45,7 +43,6 @@ import io.castellan.server.lane.LaneWatch;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -65,16 +62,6 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   private static final Logger log = LoggerFactory.getLogger(KraftBrokerLifecycle.class);
 
   private static final int AMEND_RETRY_MS = 10_000;
-
-  /** The heartbeat API of each kind of group that a feature turns on. */
-  private static final Map<ApiKey, Feature> GROUP_FEATURES =
-      Map.of(
-          ApiKey.CONSUMER_GROUP_HEARTBEAT,
-          Feature.GROUP_VERSION,
-          ApiKey.SHARE_GROUP_HEARTBEAT,
-          Feature.SHARE_VERSION,
-          ApiKey.STREAMS_GROUP_HEARTBEAT,
-          Feature.STREAMS_VERSION);
 
   private final BrokerConfig config;
   private final KraftSettings settings;
@@ -202,19 +189,6 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
             settings.clusterId(),
             node::features,
             KraftFeatures.SUPPORTED));
-    cache.addImageListener(
-        (before, after) -> {
-          if (!before.features().equals(after.features())) {
-            // Until a feature is finalized, other brokers may be unable to coordinate its groups.
-            GROUP_FEATURES.forEach(
-                (api, feature) ->
-                    registry.capAdvertisedVersion(
-                        api,
-                        after.features().levels().containsKey(feature.featureName())
-                            ? api.maxVersion()
-                            : -1));
-          }
-        });
   }
 
   @Override

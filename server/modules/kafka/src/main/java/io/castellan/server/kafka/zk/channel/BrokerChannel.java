@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -171,6 +172,7 @@ final class BrokerChannel {
           version,
           request,
           LeaderAndIsr.Response.class,
+          LeaderAndIsr.Response::errorCode,
           response -> readLeaderAndIsrResponse(leaderAndIsr, response));
     } else if (queued instanceof ControllerToBrokerQueue.UpdateMetadataBatch metadata) {
       send(
@@ -179,6 +181,7 @@ final class BrokerChannel {
           requestBuilder.versions().updateMetadata(),
           requestBuilder.updateMetadata(broker, metadata, liveBrokers.get()),
           UpdateMetadata.Response.class,
+          UpdateMetadata.Response::errorCode,
           response -> {
             ErrorCode error = ErrorCode.forCode(response.errorCode());
             return () -> checkTopLevelError(ApiKey.UPDATE_METADATA, error);
@@ -190,6 +193,7 @@ final class BrokerChannel {
           requestBuilder.versions().stopReplica(),
           requestBuilder.stopReplica(broker, stops.stops()),
           StopReplica.Response.class,
+          StopReplica.Response::errorCode,
           response -> readStopReplicaResponse(stops, response));
     }
   }
@@ -206,6 +210,7 @@ final class BrokerChannel {
       int version,
       Q request,
       Class<R> responseType,
+      ToIntFunction<R> errorCode,
       Function<R, Runnable> responseReader) {
     client.send(
         api,
@@ -213,6 +218,12 @@ final class BrokerChannel {
         request,
         responseType,
         response -> {
+          ErrorCode error = ErrorCode.forCode((short) errorCode.applyAsInt(response));
+          if (error == ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
+            // The broker needs this request once the controller has its ACL.
+            lane.execute(() -> onFailed(queued, api, error.name()));
+            return;
+          }
           Runnable completion = responseReader.apply(response);
           lane.execute(() -> onCompleted(completion));
         },
