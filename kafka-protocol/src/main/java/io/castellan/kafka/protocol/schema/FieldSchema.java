@@ -31,4 +31,9 @@ public record FieldSchema(
   public boolean isTagged() {
     return tag >= 0;
   }
+
+  boolean isErrorCode() {
+    return type == FieldType.Scalar.INT16
+        && (name.equals("errorCode") || name.equals("partitionErrorCode"));
+  }
 }

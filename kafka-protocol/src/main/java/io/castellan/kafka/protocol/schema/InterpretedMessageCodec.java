@@ -223,7 +223,11 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
     if (value == null && !field.nullable()) {
       throw unexpectedNull(schema, field);
     }
-    writeValue(field.type(), field.nullable(), schema.flexible(), value, out);
+    if (value instanceof Short code && field.isErrorCode()) {
+      out.writeErrorCode(code);
+    } else {
+      writeValue(field.type(), field.nullable(), schema.flexible(), value, out);
+    }
   }
 
   static IllegalArgumentException unexpectedNull(MessageSchema schema, FieldSchema field) {

@@ -217,7 +217,10 @@ final class MessageCodecCompiler {
 
   private static MethodHandle fieldWriter(MessageSchema schema, FieldSchema field)
       throws ReflectiveOperationException {
-    MethodHandle write = valueWriter(field.type(), field.nullable(), schema.flexible());
+    MethodHandle write =
+        field.isErrorCode()
+            ? writeMethod("writeErrorCode", short.class)
+            : valueWriter(field.type(), field.nullable(), schema.flexible());
     Class<?> valueType = write.type().parameterType(1);
     MethodHandle get =
         LOOKUP.unreflect(field.accessor()).asType(methodType(valueType, Object.class));

@@ -29,8 +29,11 @@ public final class OutboundFrame {
   private final ByteBuf buffer;
   private final List<RecordsInsertion> insertions;
   private final int sizeInBytes;
+  private final ErrorCounts errorCounts;
 
-  private OutboundFrame(ByteBuf buffer, List<RecordsInsertion> insertions, int sizeInBytes) {
+  private OutboundFrame(
+      ByteBuf buffer, List<RecordsInsertion> insertions, int sizeInBytes, ErrorCounts errorCounts) {
+    this.errorCounts = errorCounts;
     this.buffer = buffer;
     this.insertions = insertions;
     this.sizeInBytes = sizeInBytes;
@@ -103,7 +106,7 @@ public final class OutboundFrame {
   public static OutboundFrame of(ByteBufAllocator allocator, byte[] content) {
     ByteBuf buffer = allocator.buffer(Integer.BYTES + content.length);
     buffer.writeInt(content.length).writeBytes(content);
-    return new OutboundFrame(buffer, List.of(), buffer.readableBytes());
+    return new OutboundFrame(buffer, List.of(), buffer.readableBytes(), new ErrorCounts());
   }
 
   private static <T extends Record> OutboundFrame finish(
@@ -124,12 +127,17 @@ public final class OutboundFrame {
               + ")");
     }
     buffer.setInt(0, (int) size - 4);
-    return new OutboundFrame(buffer, writer.insertions(), (int) size);
+    return new OutboundFrame(buffer, writer.insertions(), (int) size, writer.errorCounts());
   }
 
   /** Returns the size of the frame on the wire, including the four-byte length prefix. */
   public int sizeInBytes() {
     return sizeInBytes;
+  }
+
+  /** Returns the counts of the error codes in the message. */
+  public ErrorCounts errorCounts() {
+    return errorCounts;
   }
 
   /** Returns the size of the record batches that are inserted without copying. */

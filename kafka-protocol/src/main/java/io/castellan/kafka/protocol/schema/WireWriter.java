@@ -35,6 +35,7 @@ public final class WireWriter {
   private final boolean framed;
   private final int maxBytes;
   private final List<OutboundFrame.RecordsInsertion> insertions = new ArrayList<>(0);
+  private final ErrorCounts errorCounts = new ErrorCounts();
   private int openTags;
 
   /** Creates a writer that appends to a buffer. The caller still owns the buffer. */
@@ -93,6 +94,16 @@ public final class WireWriter {
    */
   List<OutboundFrame.RecordsInsertion> insertions() {
     return insertions;
+  }
+
+  /** Returns the counts of the error codes written so far. */
+  public ErrorCounts errorCounts() {
+    return errorCounts;
+  }
+
+  void writeErrorCode(short code) {
+    out.writeShort(code);
+    errorCounts.add(code);
   }
 
   public void writeBoolean(boolean value) {

@@ -2,7 +2,11 @@ package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.ErrorCounts;
+import io.castellan.kafka.protocol.schema.WireWriter;
 import io.castellan.server.metrics.MetricRegistry;
+import io.netty.buffer.Unpooled;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
@@ -57,13 +61,26 @@ public final class KafkaApiHandlerRegistry {
           request,
           response -> {
             if (response != null) {
-              counts.onResponse(response, context.version());
+              counts.onResponse(countErrors(binding.responseType(), context.version(), response));
             }
             counts.onCompleted(System.nanoTime() - startNanos);
             done.accept(response);
           });
     }
+
+    private static <R extends Record> ErrorCounts countErrors(
+        Class<R> type, int version, Record response) {
+      WireWriter scratch = new WireWriter(Unpooled.buffer());
+      try {
+        CODECS.of(type, version).write(type.cast(response), scratch);
+      } catch (IllegalArgumentException e) {
+        // Whoever sends the response reports that it does not fit its version.
+      }
+      return scratch.errorCounts();
+    }
   }
+
+  private static final Codecs CODECS = Codecs.interpreted();
 
   private final Map<ApiKey, ServedApi> table = new EnumMap<>(ApiKey.class);
 

@@ -93,7 +93,7 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
       return;
     }
     if (!completed.get()) {
-      metrics.onResponse(response, context.version());
+      metrics.onResponse(frame.errorCounts());
       socketMetrics.outgoingBytes.add(frame.sizeInBytes());
     }
     if (!complete(() -> sender.accept(frame))) {

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.toList;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.schema.ErrorCounts;
 import io.castellan.server.metrics.ConcurrentSummaryMetric;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricLabels;
@@ -76,8 +77,10 @@ public final class RequestMetrics {
     }
 
     /** Counts the error codes in a response, including {@code NONE}. */
-    void onResponse(Record response, int version) {
-      successes.add(ResponseErrorCounter.count(response, version, errors));
+    void onResponse(ErrorCounts counts) {
+      successes.add(counts.successes());
+      counts.forEachError(
+          (error, count) -> errors.computeIfAbsent(error, first -> new LongAdder()).add(count));
     }
 
     void onCompleted(long elapsedNanos) {

@@ -19,7 +19,6 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.network.ResponseErrorCodeAccessor;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafkaclient.CopyAppend;
 import io.castellan.server.kafkaclient.admin.ScramTransfer;
@@ -86,18 +85,15 @@ public final class DescribeConfigsHandler
    * Only one result is held at a time, and no more are computed once the response exceeds its size
    * limit.
    */
-  private final class LazyResults extends AbstractList<Result>
-      implements ResponseErrorCodeAccessor {
+  private final class LazyResults extends AbstractList<Result> {
     private final RequestContext context;
     private final DescribeConfigs.Request request;
     private final BrokerConfigLayers layers = ConfigResourceTypes.layers(metadataCache, config);
     private final Map<CacheKey, List<ConfigDescription>> cache = new HashMap<>();
-    private final short[] errorCodes;
 
     LazyResults(RequestContext context, DescribeConfigs.Request request) {
       this.context = context;
       this.request = request;
-      this.errorCodes = new short[request.resources().size()];
     }
 
     @Override
@@ -107,17 +103,6 @@ public final class DescribeConfigsHandler
 
     @Override
     public Result get(int index) {
-      Result result = describe(index);
-      errorCodes[index] = result.errorCode();
-      return result;
-    }
-
-    @Override
-    public short errorCode(int index) {
-      return errorCodes[index];
-    }
-
-    private Result describe(int index) {
       DescribeConfigs.Request.Resource resource = request.resources().get(index);
       try {
         ConfigResourceAuthorizer.check(

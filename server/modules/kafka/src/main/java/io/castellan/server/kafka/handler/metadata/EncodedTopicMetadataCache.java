@@ -1,16 +1,15 @@
 package io.castellan.server.kafka.handler.metadata;
 
-import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata.Response.Topic;
 import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.ErrorCounts;
 import io.castellan.kafka.protocol.schema.WireWriter;
 import io.castellan.kafka.protocol.schema.WrittenList;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.network.ResponseErrorCodeAccessor;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
@@ -49,9 +48,10 @@ final class EncodedTopicMetadataCache {
    */
   private record CacheKey(String listener, int version) {}
 
-  private record EncodedTopic(TopicImage topic, byte[] bytes) {}
+  private record EncodedTopic(TopicImage topic, byte[] bytes, ErrorCounts errors) {}
 
-  private record EncodedTopicList(Map<String, TopicImage> topics, ByteBuf bytes) {
+  private record EncodedTopicList(
+      Map<String, TopicImage> topics, ByteBuf bytes, ErrorCounts errors) {
     /**
      * Returns a retained duplicate of the buffer with the encoded topics, or null if that buffer
      * has already been released.
@@ -65,18 +65,6 @@ final class EncodedTopicMetadataCache {
     }
   }
 
-  /**
-   * The topic list of a Metadata response that is built from cached entries. Only existing topics
-   * that the client may describe are cached, so their error code is always NONE.
-   */
-  private abstract static class TopicList extends WrittenList<Topic>
-      implements ResponseErrorCodeAccessor {
-    @Override
-    public short errorCode(int index) {
-      return ErrorCode.NONE.code();
-    }
-  }
-
   /** Allocates buffers that are freed on release, or otherwise by the garbage collector. */
   private final ByteBufAllocator buffers = new UnpooledByteBufAllocator(true, true, false);
 
@@ -85,7 +73,7 @@ final class EncodedTopicMetadataCache {
 
   /** Returns the topic list of a Metadata response for all topics. */
   List<Topic> all(TopicMetadataBuilder builder) {
-    return new TopicList() {
+    return new WrittenList<>() {
       private @Nullable List<TopicImage> images;
 
       @Override
@@ -103,7 +91,7 @@ final class EncodedTopicMetadataCache {
 
       @Override
       protected void writeElements(WireWriter out) {
-        out.writeShared(entryFor(builder).all(builder));
+        entryFor(builder).writeAll(builder, out);
       }
     };
   }
@@ -115,14 +103,7 @@ final class EncodedTopicMetadataCache {
    *     by all clients, or a {@link Topic} that was built for this client
    */
   List<Topic> selected(TopicMetadataBuilder builder, List<Record> topics) {
-    return new TopicList() {
-      @Override
-      public short errorCode(int index) {
-        return topics.get(index) instanceof Topic built
-            ? built.errorCode()
-            : super.errorCode(index);
-      }
-
+    return new WrittenList<>() {
       @Override
       public int size() {
         return topics.size();
@@ -140,7 +121,9 @@ final class EncodedTopicMetadataCache {
         CacheEntry entry = entryFor(builder);
         for (Record topic : topics) {
           if (topic instanceof TopicImage image) {
-            out.buffer().writeBytes(entry.encodedTopic(builder, image));
+            EncodedTopic encoded = entry.encodedTopic(builder, image);
+            out.buffer().writeBytes(encoded.bytes);
+            out.errorCounts().addAll(encoded.errors);
           } else {
             codecs.of(Topic.class, builder.version()).write((Topic) topic, out);
           }
@@ -195,51 +178,56 @@ final class EncodedTopicMetadataCache {
       return brokers == image.brokers() && encodedTopics.size() <= image.topics().size();
     }
 
-    byte[] encodedTopic(TopicMetadataBuilder builder, TopicImage topic) {
-      EncodedTopic cached = encodedTopics.get(topic.name());
-      if (cached != null && cached.topic.equals(topic)) {
-        return cached.bytes;
+    EncodedTopic encodedTopic(TopicMetadataBuilder builder, TopicImage topic) {
+      EncodedTopic encoded = encodedTopics.get(topic.name());
+      if (encoded == null || !encoded.topic.equals(topic)) {
+        encoded = encode(builder, topic);
+        encodedTopics.put(topic.name(), encoded);
       }
-      byte[] bytes = write(builder, topic);
-      encodedTopics.put(topic.name(), new EncodedTopic(topic, bytes));
-      return bytes;
+      return encoded;
     }
 
-    private byte[] write(TopicMetadataBuilder builder, TopicImage topic) {
+    private EncodedTopic encode(TopicMetadataBuilder builder, TopicImage topic) {
       Codec<Topic> codec = codecs.of(Topic.class, builder.version());
-      ByteBuf buffer = buffers.heapBuffer(codec.expectedBytes());
+      WireWriter out = new WireWriter(buffers.heapBuffer(codec.expectedBytes()));
       try {
-        codec.write(builder.topic(topic, AuthorizedOperations.OMITTED), buffer);
-        return ByteBufUtil.getBytes(buffer);
+        codec.write(builder.topic(topic, AuthorizedOperations.OMITTED), out);
+        return new EncodedTopic(topic, ByteBufUtil.getBytes(out.buffer()), out.errorCounts());
       } finally {
-        buffer.release();
+        out.buffer().release();
       }
     }
 
-    /**
-     * Returns the encoded Metadata response entries of all topics in one buffer, which the caller
-     * must release.
-     */
-    ByteBuf all(TopicMetadataBuilder builder) {
-      Map<String, TopicImage> topics = builder.image().topics();
-      EncodedTopicList cached = allTopics.get();
+    /** Writes the entries of all topics, as one shared buffer. */
+    void writeAll(TopicMetadataBuilder builder, WireWriter out) {
+      EncodedTopicList list = allTopics.get();
       ByteBuf shared =
-          cached != null && cached.topics == topics ? cached.retainedDuplicateOrNull() : null;
-      if (shared != null) {
-        return shared;
+          list != null && list.topics == builder.image().topics()
+              ? list.retainedDuplicateOrNull()
+              : null;
+      if (list == null || shared == null) {
+        list = encodeAll(builder);
+        shared = list.bytes.retainedDuplicate();
+        release(allTopics.getAndSet(list));
       }
+      out.writeShared(shared);
+      out.errorCounts().addAll(list.errors);
+    }
+
+    private EncodedTopicList encodeAll(TopicMetadataBuilder builder) {
+      Map<String, TopicImage> topics = builder.image().topics();
       List<byte[]> all = new ArrayList<>(topics.size());
+      ErrorCounts errors = new ErrorCounts();
       int size = 0;
       for (TopicImage topic : topics.values()) {
-        byte[] bytes = encodedTopic(builder, topic);
-        all.add(bytes);
-        size = Math.addExact(size, bytes.length);
+        EncodedTopic encoded = encodedTopic(builder, topic);
+        all.add(encoded.bytes);
+        errors.addAll(encoded.errors);
+        size = Math.addExact(size, encoded.bytes.length);
       }
       ByteBuf bytes = buffers.directBuffer(size, size);
       all.forEach(bytes::writeBytes);
-      ByteBuf callerCopy = bytes.retainedDuplicate();
-      release(allTopics.getAndSet(new EncodedTopicList(topics, bytes)));
-      return callerCopy;
+      return new EncodedTopicList(topics, bytes, errors);
     }
 
     void release() {

@@ -5,10 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.WireWriter;
+import io.netty.buffer.Unpooled;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -21,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Compares the error counts with Apache Kafka's for the responses whose top-level error code was
  * removed when they became batched (KIP-699, KIP-709).
  */
-class ResponseErrorCounterTest {
+class ErrorCountsTest {
   private static final short NONE = ErrorCode.NONE.code();
   private static final short ERROR = ErrorCode.COORDINATOR_NOT_AVAILABLE.code();
 
@@ -59,13 +62,22 @@ class ResponseErrorCounterTest {
         count(new OffsetFetch.Response(0, List.of(), NONE, List.of(group)), version));
   }
 
+  @SuppressWarnings("unchecked")
   private static Map<Errors, Integer> count(Record response, short version) {
-    Map<ErrorCode, LongAdder> errors = new HashMap<>();
-    int successes = ResponseErrorCounter.count(response, version, errors);
+    Codec<Record> codec =
+        Codecs.compiling(Runnable::run, 0).of((Class<Record>) response.getClass(), version);
+    Map<Errors, Integer> interpreted = count(response, codec);
+    assertEquals(interpreted, count(response, codec), "compiled");
+    return interpreted;
+  }
+
+  private static Map<Errors, Integer> count(Record response, Codec<Record> codec) {
+    WireWriter out = new WireWriter(Unpooled.buffer());
+    codec.write(response, out);
     Map<Errors, Integer> counts = new HashMap<>();
-    errors.forEach((error, count) -> counts.put(Errors.forCode(error.code()), count.intValue()));
-    if (successes > 0) {
-      counts.put(Errors.NONE, successes);
+    out.errorCounts().forEachError((error, n) -> counts.put(Errors.forCode(error.code()), n));
+    if (out.errorCounts().successes() > 0) {
+      counts.put(Errors.NONE, out.errorCounts().successes());
     }
     return counts;
   }
