@@ -127,6 +127,7 @@ public final class OutboundFrame {
               + ")");
     }
     buffer.setInt(0, (int) size - 4);
+    writer.releaseCopied();
     return new OutboundFrame(buffer, writer.insertions(), (int) size, writer.errorCounts());
   }
 
@@ -173,11 +174,7 @@ public final class OutboundFrame {
         if (bytes > 0) {
           parts.add(buffer.readRetainedSlice(bytes));
         }
-        if (insertion.records().sizeInBytes() > 0) {
-          parts.add(insertion.records().transfer(recordsBytes));
-        } else {
-          insertion.records().release();
-        }
+        parts.add(insertion.records().transfer(recordsBytes));
         transferred++;
       }
     } catch (RuntimeException | Error e) {

@@ -31,6 +31,16 @@ public interface RecordsPayload {
    */
   Object transfer(int frameBytes);
 
+  /**
+   * Appends the bytes to a frame's buffer, as an alternative to {@link #transfer} for small
+   * payloads. The payload must still be released.
+   *
+   * @return false, with nothing appended, if the payload is to be transferred instead
+   */
+  default boolean copyTo(ByteBuf frame) {
+    return false;
+  }
+
   /** Releases the payload without sending it, as an alternative to {@link #transfer}. */
   void release();
 

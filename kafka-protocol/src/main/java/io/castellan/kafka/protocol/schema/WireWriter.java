@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
  * Writes Kafka's primitive types to a buffer. An instance writes one message and is confined to one
  * thread.
  *
- * <p>Record batches are not copied into the buffer. Only their length is written and their position
- * is recorded, so that {@link OutboundFrame} can send them between two slices of the buffer. The
- * caller owns them until then, even if writing fails.
+ * <p>Record batches are not copied into the buffer, unless they are small and {@linkplain
+ * RecordsPayload#copyTo offer it}. Only their length is written and their position is recorded, so
+ * that {@link OutboundFrame} can send them between two slices of the buffer. The caller owns them
+ * until then, even if writing fails.
  */
 public final class WireWriter {
 
@@ -31,11 +32,20 @@ public final class WireWriter {
    */
   private static final int GROWTH_STEP_BYTES = 4 << 20;
 
+  /**
+   * The most record bytes that are copied into one frame. Up to this size, a copy is cheaper than
+   * the further buffers and system calls of a frame in parts. The limit also bounds the memory held
+   * for a peer that stops reading.
+   */
+  private static final int MAX_COPIED_BYTES = 32 * 1024;
+
   private final ByteBuf out;
   private final boolean framed;
   private final int maxBytes;
   private final List<OutboundFrame.RecordsInsertion> insertions = new ArrayList<>(0);
   private final ErrorCounts errorCounts = new ErrorCounts();
+  private final List<RecordsPayload> copied = new ArrayList<>(0);
+  private int copiedBytes;
   private int openTags;
 
   /** Creates a writer that appends to a buffer. The caller still owns the buffer. */
@@ -285,7 +295,20 @@ public final class WireWriter {
     if (openTags > 0) {
       throw new IllegalStateException("Record batches cannot be written inside a tagged field");
     }
-    insertions.add(new OutboundFrame.RecordsInsertion(out.writerIndex(), value));
+    int size = value.sizeInBytes();
+    if (framed && (size == 0 || (size <= MAX_COPIED_BYTES - copiedBytes && value.copyTo(out)))) {
+      copied.add(value);
+      copiedBytes += size;
+    } else {
+      insertions.add(new OutboundFrame.RecordsInsertion(out.writerIndex(), value));
+    }
+  }
+
+  /** Releases the record batches that are in the buffer, once the frame is complete. */
+  void releaseCopied() {
+    for (RecordsPayload records : copied) {
+      records.release();
+    }
   }
 
   private static int checkedUtf8Length(String value) {

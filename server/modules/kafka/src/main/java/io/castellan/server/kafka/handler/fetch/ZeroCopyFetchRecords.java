@@ -3,11 +3,7 @@ package io.castellan.server.kafka.handler.fetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,25 +15,11 @@ import org.slf4j.LoggerFactory;
 public final class ZeroCopyFetchRecords implements RecordsPayload {
   private static final Logger log = LoggerFactory.getLogger(ZeroCopyFetchRecords.class);
 
-  /**
-   * The most record bytes that a Fetch response copies into its buffer instead of using sendfile.
-   * Up to this size, copying is cheaper than the two extra packets that sendfile causes. The limit
-   * covers all partitions of a response together, which bounds the memory held for a consumer that
-   * stops reading.
-   */
-  private static final int MAX_COPY_BYTES = 32 * 1024;
-
   private final LogSegmentSlice slice;
-  private final ByteBufAllocator allocator;
 
   /** Creates the records of a Fetch response from a log slice, and takes ownership of the slice. */
   public ZeroCopyFetchRecords(LogSegmentSlice slice) {
-    this(slice, PooledByteBufAllocator.DEFAULT);
-  }
-
-  ZeroCopyFetchRecords(LogSegmentSlice slice, ByteBufAllocator allocator) {
     this.slice = slice;
-    this.allocator = allocator;
   }
 
   @Override
@@ -47,32 +29,23 @@ public final class ZeroCopyFetchRecords implements RecordsPayload {
 
   @Override
   public Object transfer(int frameBytes) {
-    ByteBuf buffer = frameBytes <= MAX_COPY_BYTES ? readIntoBuffer() : null;
-    if (buffer == null) {
-      return new LogSliceFileRegion(slice);
-    }
-    slice.release();
-    return buffer;
+    return new LogSliceFileRegion(slice);
   }
 
-  /**
-   * Copies the fetched records from the segment file into a buffer. Returns null if the read fails
-   * or memory is exhausted.
-   */
-  private @Nullable ByteBuf readIntoBuffer() {
-    ByteBuf buffer = null;
+  @Override
+  public boolean copyTo(ByteBuf frame) {
+    int start = frame.writerIndex();
     try {
-      buffer = allocator.directBuffer(slice.sizeInBytes());
-      slice.readInto(buffer, 0, slice.sizeInBytes());
-      return buffer;
+      slice.readInto(frame, 0, slice.sizeInBytes());
+      return true;
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       log.warn(
           "Failed to buffer records for a fetch response; sending them directly from the segment"
               + " file instead segment=[{}] reason={}",
           slice,
           e.toString());
-      ReferenceCountUtil.release(buffer);
-      return null;
+      frame.writerIndex(start);
+      return false;
     }
   }
 

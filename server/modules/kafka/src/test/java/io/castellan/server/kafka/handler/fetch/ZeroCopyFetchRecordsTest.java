@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.handler.fetch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -14,9 +15,9 @@ import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.PartitionLogTestReader;
-import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.buffer.UnpooledHeapByteBuf;
 import io.netty.channel.FileRegion;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
@@ -35,24 +36,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ZeroCopyFetchRecordsTest {
   private static final short VERSION = 9;
-
-  /** Simulates exhausted direct memory. */
-  private static final class OutOfMemoryAllocator extends AbstractByteBufAllocator {
-    @Override
-    protected ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
-      throw new OutOfMemoryError("test");
-    }
-
-    @Override
-    protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
-      throw new OutOfMemoryError("test");
-    }
-
-    @Override
-    public boolean isDirectBufferPooled() {
-      return false;
-    }
-  }
 
   private final Path root;
   private final UnpooledByteBufAllocator allocator = new UnpooledByteBufAllocator(false);
@@ -102,7 +85,11 @@ class ZeroCopyFetchRecordsTest {
 
   @Test
   void smallFetchedRecordsAreCopiedIntoResponseInsteadOfUsingSendfile() throws Exception {
-    send(new ZeroCopyFetchRecords(slice(1000)), new ZeroCopyFetchRecords(slice(1000)));
+    send(
+        new ZeroCopyFetchRecords(slice(1000)),
+        RecordsPayload.of(allocator.buffer()),
+        new ZeroCopyFetchRecords(slice(1000)));
+    assertEquals(1, parts.size());
     assertEquals(0, regions());
     assertTrue(
         files.stream().noneMatch(FileChannel::isOpen),
@@ -115,12 +102,22 @@ class ZeroCopyFetchRecordsTest {
         new ZeroCopyFetchRecords(slice(20_000)),
         new ZeroCopyFetchRecords(slice(20_000)),
         new ZeroCopyFetchRecords(slice(20_000)));
-    assertEquals(3, regions());
+    assertEquals(2, regions());
   }
 
   @Test
   void fallsBackToFileRegionWhenOutOfMemory() throws Exception {
-    Object part = new ZeroCopyFetchRecords(slice(1000), new OutOfMemoryAllocator()).transfer(1000);
+    ByteBuf frame =
+        new UnpooledHeapByteBuf(allocator, 16, Integer.MAX_VALUE) {
+          @Override
+          public ByteBuf capacity(int bytes) {
+            throw new OutOfMemoryError("test");
+          }
+        };
+    ZeroCopyFetchRecords records = new ZeroCopyFetchRecords(slice(1000));
+    assertFalse(records.copyTo(frame));
+    assertEquals(0, frame.readableBytes());
+    Object part = records.transfer(1000);
     parts.add(part);
     assertInstanceOf(FileRegion.class, part);
   }
