@@ -203,7 +203,7 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
    * Writes the tagged fields that have non-default values. The caller has already written their
    * count.
    */
-  static void writeTags(MessageSchema schema, Object message, WireWriter out) {
+  private static void writeTags(MessageSchema schema, Object message, WireWriter out) {
     for (FieldSchema field : schema.tagged()) {
       Object value = fieldValue(field, message);
       if (!Objects.equals(value, field.defaultValue())) {

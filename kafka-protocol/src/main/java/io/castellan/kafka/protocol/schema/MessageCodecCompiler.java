@@ -205,6 +205,10 @@ final class MessageCodecCompiler {
     if (schema.flexible()) {
       steps.add(tagWriter(schema));
     }
+    return sequence(steps);
+  }
+
+  private static MethodHandle sequence(List<MethodHandle> steps) {
     MethodHandle combined = MethodHandles.empty(STEP);
     for (int i = steps.size() - 1; i >= 0; i--) {
       combined =
@@ -220,7 +224,18 @@ final class MessageCodecCompiler {
     MethodHandle write =
         field.isErrorCode()
             ? writeMethod("writeErrorCode", short.class)
-            : valueWriter(field.type(), field.nullable(), schema.flexible());
+            : valueWriter(field.type(), schema.flexible());
+    if (field.nullable() && field.type() instanceof FieldType.Struct) {
+      MethodHandle nullable =
+          helperMethod(
+              "writeNullable",
+              void.class,
+              MethodHandle.class,
+              int.class,
+              WireWriter.class,
+              Object.class);
+      write = MethodHandles.insertArguments(nullable, 0, write, field.isTagged() ? 0 : -1);
+    }
     Class<?> valueType = write.type().parameterType(1);
     MethodHandle get =
         LOOKUP.unreflect(field.accessor()).asType(methodType(valueType, Object.class));
@@ -238,7 +253,7 @@ final class MessageCodecCompiler {
    * Returns a method handle that takes a {@link WireWriter} and a value of the given wire type, and
    * writes the value.
    */
-  private static MethodHandle valueWriter(FieldType type, boolean nullable, boolean compact)
+  private static MethodHandle valueWriter(FieldType type, boolean compact)
       throws ReflectiveOperationException {
     if (type instanceof FieldType.ArrayOf array) {
       if (array.element() == FieldType.Scalar.INT32) {
@@ -246,7 +261,7 @@ final class MessageCodecCompiler {
             helperMethod("writeInts", void.class, boolean.class, WireWriter.class, List.class);
         return MethodHandles.insertArguments(ints, 0, compact);
       }
-      MethodHandle element = swapArguments(asObject(valueWriter(array.element(), false, compact)));
+      MethodHandle element = swapArguments(asObject(valueWriter(array.element(), compact)));
       MethodHandle list =
           helperMethod(
               "writeList",
@@ -258,14 +273,7 @@ final class MessageCodecCompiler {
       return MethodHandles.insertArguments(list, 0, element, compact);
     }
     if (type instanceof FieldType.Struct struct) {
-      MethodHandle write = structWriter(struct.schema());
-      if (!nullable) {
-        return swapArguments(write);
-      }
-      MethodHandle nullableHandle =
-          helperMethod(
-              "writeNullable", void.class, MethodHandle.class, WireWriter.class, Object.class);
-      return MethodHandles.insertArguments(nullableHandle, 0, write);
+      return swapArguments(structWriter(struct.schema()));
     }
     return switch ((FieldType.Scalar) type) {
       case BOOLEAN -> writeMethod("writeBoolean", boolean.class);
@@ -290,10 +298,23 @@ final class MessageCodecCompiler {
   private static MethodHandle tagWriter(MessageSchema schema) throws ReflectiveOperationException {
     MethodHandle count =
         MethodHandles.dropArguments(MethodHandles.constant(int.class, 0), 0, Object.class);
+    List<MethodHandle> steps = new ArrayList<>();
     for (FieldSchema field : schema.tagged()) {
       MethodHandle set = helperMethod("set", int.class, Object.class, Object.class);
       set = MethodHandles.insertArguments(set, 0, field.defaultValue());
       set = MethodHandles.filterArguments(set, 0, boxedAccessor(field));
+      MethodHandle tag =
+          helperMethod(
+              "writeTag",
+              void.class,
+              int.class,
+              MethodHandle.class,
+              int.class,
+              Object.class,
+              WireWriter.class);
+      steps.add(
+          MethodHandles.foldArguments(
+              MethodHandles.insertArguments(tag, 0, field.tag(), fieldWriter(schema, field)), set));
       // Extend the method handle that counts tagged fields, so that it adds 1 if this field has a
       // non-default value.
       MethodHandle sum =
@@ -303,13 +324,9 @@ final class MessageCodecCompiler {
     }
     MethodHandle write =
         helperMethod(
-            "writeTags",
-            void.class,
-            MessageSchema.class,
-            int.class,
-            Object.class,
-            WireWriter.class);
-    return MethodHandles.foldArguments(MethodHandles.insertArguments(write, 0, schema), count);
+            "writeTags", void.class, MethodHandle.class, int.class, Object.class, WireWriter.class);
+    return MethodHandles.foldArguments(
+        MethodHandles.insertArguments(write, 0, sequence(steps)), count);
   }
 
   private static MethodHandle boxedAccessor(FieldSchema field) throws ReflectiveOperationException {

@@ -23,6 +23,9 @@ final class MessageFieldReadWriteMethods {
     if (count <= 0) {
       return count == 0 ? List.of() : null;
     }
+    if (count == 1) {
+      return Collections.singletonList(required((Object) element.invokeExact(in)));
+    }
     Object[] values = new Object[count];
     for (int i = 0; i < count; i++) {
       values[i] = required((Object) element.invokeExact(in));
@@ -116,11 +119,12 @@ final class MessageFieldReadWriteMethods {
     }
   }
 
-  static void writeNullable(MethodHandle struct, WireWriter out, @Nullable Object value)
+  static void writeNullable(
+      MethodHandle struct, int nullMarker, WireWriter out, @Nullable Object value)
       throws Throwable {
-    out.writeByte((byte) (value == null ? -1 : 1));
+    out.writeByte((byte) (value == null ? nullMarker : 1));
     if (value != null) {
-      struct.invokeExact(value, out);
+      struct.invokeExact(out, value);
     }
   }
 
@@ -143,10 +147,20 @@ final class MessageFieldReadWriteMethods {
     return left + right;
   }
 
-  static void writeTags(MessageSchema schema, int count, Object message, WireWriter out) {
+  static void writeTags(MethodHandle tags, int count, Object message, WireWriter out)
+      throws Throwable {
     out.writeUnsignedVarint(count);
     if (count > 0) {
-      InterpretedMessageCodec.writeTags(schema, message, out);
+      tags.invokeExact(message, out);
+    }
+  }
+
+  static void writeTag(int tag, MethodHandle field, int set, Object message, WireWriter out)
+      throws Throwable {
+    if (set > 0) {
+      int start = out.beginTag(tag);
+      field.invokeExact(message, out);
+      out.endTag(start);
     }
   }
 }
