@@ -4,6 +4,7 @@ import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
+import java.lang.ref.WeakReference;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,6 +29,11 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
   private final String rateKey;
   private volatile ParsedConfigs parsed = new ParsedConfigs(Map.of(), new ConcurrentHashMap<>());
 
+  private volatile @Nullable ParsedRate parsedRate;
+
+  /** The rate in one image, which every fetch asks for. It keeps no old image alive. */
+  private record ParsedRate(WeakReference<ClusterImage> image, long bytesPerSecond) {}
+
   /**
    * The throttled replica lists, parsed from one snapshot of the topic configs.
    *
@@ -50,7 +56,13 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
 
   @Override
   public long bytesPerSecond() {
-    return rate(image.get(), brokerId, rateKey);
+    ClusterImage current = image.get();
+    ParsedRate cached = parsedRate;
+    if (cached == null || !cached.image().refersTo(current)) {
+      cached = new ParsedRate(new WeakReference<>(current), rate(current, brokerId, rateKey));
+      parsedRate = cached;
+    }
+    return cached.bytesPerSecond();
   }
 
   /**

@@ -2,20 +2,18 @@ package io.castellan.server.kafka.network;
 
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Set;
 
 /**
  * Hooks that release resources when a connection closes, and hooks that complete delayed requests
  * when the client half-closes it. Owned by the connection's event loop.
  */
 public final class ConnectionCloseHooks {
-  /** Stands in for a set until its first hook, because many connections never register one. */
-  private static final Set<Runnable> NONE = Collections.emptySet();
+  /** Stands in for a list until its first hook, because many connections never register one. */
+  private static final List<Runnable> NONE = Collections.emptyList();
 
-  private Set<Runnable> hooks = NONE;
-  private Set<Runnable> inputClosedHooks = NONE;
+  private List<Runnable> hooks = NONE;
+  private List<Runnable> inputClosedHooks = NONE;
   private boolean closed;
   private boolean inputClosed;
 
@@ -79,14 +77,16 @@ public final class ConnectionCloseHooks {
     runAll(hooks);
   }
 
-  private static Set<Runnable> with(Set<Runnable> current, Runnable hook) {
-    Set<Runnable> mutable =
-        current == NONE ? Collections.newSetFromMap(new IdentityHashMap<>(4)) : current;
-    mutable.add(hook);
+  private static List<Runnable> with(List<Runnable> current, Runnable hook) {
+    // Not a hash set: there are few hooks, and hashing a new object calls into the JVM.
+    List<Runnable> mutable = current == NONE ? new ArrayList<>(2) : current;
+    if (!mutable.contains(hook)) {
+      mutable.add(hook);
+    }
     return mutable;
   }
 
-  private static void runAll(Set<Runnable> pending) {
+  private static void runAll(List<Runnable> pending) {
     List<Runnable> all = new ArrayList<>(pending);
     pending.clear();
     all.forEach(Runnable::run);

@@ -1,10 +1,6 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.lane.Lane;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -91,18 +87,7 @@ public final class DelayedFetchTrigger {
 
   /** Registers the fetch with its partitions, using one task per lane. */
   public void start() {
-    Map<Lane, List<Watch>> byLane = new HashMap<>(4);
-    for (Watch watch : watches) {
-      byLane.computeIfAbsent(watch.partition().lane(), lane -> new ArrayList<>()).add(watch);
-    }
-    byLane.forEach(
-        (lane, laneWatches) -> {
-          if (laneWatches.get(0).partition().canRunInline()) {
-            lane.executeInline(() -> register(laneWatches));
-          } else {
-            lane.execute(() -> register(laneWatches));
-          }
-        });
+    PartitionTasks.run(watches, Watch::partition, this::register);
   }
 
   private void register(List<Watch> laneWatches) {

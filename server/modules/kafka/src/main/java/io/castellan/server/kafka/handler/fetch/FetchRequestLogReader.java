@@ -53,8 +53,8 @@ final class FetchRequestLogReader {
   private final FetchIsolation isolation;
   private final @Nullable FollowerProgressReporter replica;
   private final boolean byId;
-  private final List<DelayedFetchTrigger.Watch> watches = new ArrayList<>();
-  private final List<CaughtUpPartition> caughtUp = new ArrayList<>();
+  private final List<DelayedFetchTrigger.Watch> watches = new ArrayList<>(0);
+  private final List<CaughtUpPartition> caughtUp = new ArrayList<>(0);
   private final List<PartitionFetchResult> results;
   private final BlockingFetchPartitionReads deferredReads = new BlockingFetchPartitionReads();
 
@@ -523,7 +523,7 @@ final class FetchRequestLogReader {
    */
   private List<Fetch.Response.FetchableTopicResponse> byTopic(
       List<Fetch.Response.PartitionData> partitionResponses, FetchContext.Result outcome) {
-    List<Fetch.Response.FetchableTopicResponse> topics = new ArrayList<>();
+    List<Fetch.Response.FetchableTopicResponse> topics = new ArrayList<>(1);
     FetchRequestPartition last = null;
     List<Fetch.Response.PartitionData> topicPartitions = List.of();
     for (int i = 0; i < partitionResponses.size(); i++) {
@@ -537,7 +537,7 @@ final class FetchRequestLogReader {
       if (last == null
           || !last.topicId().equals(target.topicId())
           || !last.topic().equals(target.topic())) {
-        topicPartitions = new ArrayList<>();
+        topicPartitions = new ArrayList<>(2);
         topics.add(
             new Fetch.Response.FetchableTopicResponse(
                 target.topic(), target.topicId(), topicPartitions));

@@ -8,12 +8,10 @@ import io.castellan.server.kafka.partition.CaughtUpFollower;
 import io.castellan.server.kafka.partition.FollowerFetchProgress;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
+import io.castellan.server.kafka.partition.PartitionTasks;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
-import io.castellan.server.lane.Lane;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,7 +25,7 @@ final class FollowerProgressReporter {
   private final int brokerId;
   private final long brokerEpoch;
   private final ReplicationThrottle throttle;
-  private final Map<Lane, List<Progress>> unreported = new LinkedHashMap<>();
+  private final List<Progress> progress = new ArrayList<>(2);
   private boolean reported;
 
   private FollowerProgressReporter(int brokerId, long brokerEpoch, ReplicationThrottle throttle) {
@@ -107,50 +105,30 @@ final class FollowerProgressReporter {
    * changes. Partitions on the same lane are registered in one task.
    */
   void park(List<CaughtUpPartition> caughtUp) {
-    Map<Lane, List<CaughtUpPartition>> byLane = new LinkedHashMap<>();
-    for (CaughtUpPartition entry : caughtUp) {
-      byLane.computeIfAbsent(entry.partition().lane(), lane -> new ArrayList<>()).add(entry);
-    }
-    byLane.forEach(
-        (lane, laneEntries) ->
-            runOnLane(
-                laneEntries.get(0).partition(),
-                () ->
-                    laneEntries.forEach(
-                        entry ->
-                            entry
-                                .partition()
-                                .parkFollower(
-                                    new ParkedSessionPartition(entry.target(), brokerId),
-                                    entry.leaderEpoch(),
-                                    entry.view()))));
-  }
-
-  private static void runOnLane(PartitionHandle partition, Runnable task) {
-    if (partition.canRunInline()) {
-      // Run the task on the calling thread, which is faster than handing it to the lane's thread.
-      // Latency matters here, because acks=all producers are waiting for the follower's progress.
-      partition.lane().executeInline(task);
-    } else {
-      partition.lane().execute(task);
-    }
+    PartitionTasks.run(
+        caughtUp,
+        CaughtUpPartition::partition,
+        entries -> {
+          for (CaughtUpPartition entry : entries) {
+            var follower = new ParkedSessionPartition(entry.target(), brokerId);
+            entry.partition().parkFollower(follower, entry.leaderEpoch(), entry.view());
+          }
+        });
   }
 
   /** Records the follower's fetch offset for a partition whose log has not diverged. */
   void recordProgress(
       PartitionHandle partition, int leaderEpoch, Fetch.Request.Partition requested) {
     if (!reported) {
-      unreported
-          .computeIfAbsent(partition.lane(), lane -> new ArrayList<>())
-          .add(
-              new Progress(
-                  partition,
-                  new FollowerFetchProgress(
-                      brokerId,
-                      brokerEpoch,
-                      leaderEpoch,
-                      requested.fetchOffset(),
-                      requested.logStartOffset())));
+      progress.add(
+          new Progress(
+              partition,
+              new FollowerFetchProgress(
+                  brokerId,
+                  brokerEpoch,
+                  leaderEpoch,
+                  requested.fetchOffset(),
+                  requested.logStartOffset())));
     }
   }
 
@@ -159,14 +137,12 @@ final class FollowerProgressReporter {
    * are updated in one task.
    */
   void report() {
-    reported = true;
-    unreported.forEach(
-        (lane, laneEntries) ->
-            runOnLane(
-                laneEntries.get(0).partition(),
-                () ->
-                    laneEntries.forEach(
-                        entry -> entry.partition().onFollowerFetch(entry.fetch()))));
-    unreported.clear();
+    if (!reported) {
+      reported = true;
+      PartitionTasks.run(
+          progress,
+          Progress::partition,
+          entries -> entries.forEach(entry -> entry.partition().onFollowerFetch(entry.fetch())));
+    }
   }
 }

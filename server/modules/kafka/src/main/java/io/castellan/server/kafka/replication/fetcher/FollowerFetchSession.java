@@ -5,13 +5,11 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.common.TopicPartition;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The follower's side of an incremental fetch session (KIP-227). It tracks what the leader has
@@ -44,13 +42,25 @@ final class FollowerFetchSession {
       List<Fetch.Request.Topic> topics,
       List<Fetch.Request.ForgottenTopic> forgotten) {}
 
-  private final Map<TopicPartition, Entry> current = new LinkedHashMap<>();
-  private final Map<TopicPartition, Entry> sent = new HashMap<>();
+  /** What is to be fetched of one partition, and what the leader has cached. Null is nothing. */
+  private static final class Slot {
+    final TopicPartition partition;
+    @Nullable Entry latest;
+    @Nullable Entry sent;
+    boolean changed;
 
-  /**
-   * The partitions whose fetch parameters may have changed since they were last sent to the leader.
-   */
-  private final Set<TopicPartition> changed = new LinkedHashSet<>();
+    Slot(TopicPartition partition) {
+      this.partition = partition;
+    }
+  }
+
+  /** In the order of their last update, so that full fetches starve no partition. */
+  private final Map<TopicPartition, Slot> slots = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** The slots that have been updated since the last request. */
+  private final List<Slot> changed = new ArrayList<>();
+
+  private int size;
 
   /** The number of partitions in the fetch session that have no topic id. */
   private int missingTopicIdCount;
@@ -64,24 +74,37 @@ final class FollowerFetchSession {
    * request.
    */
   void put(Entry entry) {
-    remove(entry.topicPartition());
-    current.put(entry.topicPartition(), entry);
-    changed.add(entry.topicPartition());
-    missingTopicIdCount += entry.topicId().isZero() ? 1 : 0;
+    update(slots.computeIfAbsent(entry.topicPartition(), Slot::new), entry);
   }
 
   /** Removes a partition from the fetch session. The change takes effect with the next request. */
   void remove(TopicPartition partition) {
-    Entry previous = current.remove(partition);
-    if (previous != null) {
-      changed.add(partition);
-      missingTopicIdCount -= previous.topicId().isZero() ? 1 : 0;
+    Slot slot = slots.get(partition);
+    if (slot != null) {
+      update(slot, null);
+    }
+  }
+
+  private void update(Slot slot, @Nullable Entry entry) {
+    count(slot.latest, -1);
+    count(entry, 1);
+    slot.latest = entry;
+    if (!slot.changed) {
+      slot.changed = true;
+      changed.add(slot);
+    }
+  }
+
+  private void count(@Nullable Entry entry, int delta) {
+    if (entry != null) {
+      size += delta;
+      missingTopicIdCount += entry.topicId().isZero() ? delta : 0;
     }
   }
 
   /** Returns true if there are no partitions to fetch. */
   boolean isEmpty() {
-    return current.isEmpty();
+    return size == 0;
   }
 
   /**
@@ -97,26 +120,25 @@ final class FollowerFetchSession {
       // ids.
       epoch = INITIAL_EPOCH;
     }
-    List<Entry> toSend = new ArrayList<>();
+    boolean full = epoch == INITIAL_EPOCH;
+    List<Entry> toSend = new ArrayList<>(changed.size());
     List<Entry> toForget = new ArrayList<>();
-    if (epoch == INITIAL_EPOCH) {
-      toSend.addAll(current.values());
-      sent.clear();
-      sent.putAll(current);
-    } else {
-      for (TopicPartition partition : changed) {
-        Entry latest = current.get(partition);
-        Entry previous = latest == null ? sent.remove(partition) : sent.put(partition, latest);
-        if (latest != null && !latest.equals(previous)) {
-          toSend.add(latest);
-        }
-        // If the session uses topic names, do not put a recreated topic in the request's forgotten
-        // topics. The deleted topic and the new one have the same name, so the leader would remove
-        // the new one from the session (KIP-516).
-        if (previous != null
-            && (latest == null || (usesTopicIds && !latest.topicId().equals(previous.topicId())))) {
-          toForget.add(previous);
-        }
+    for (Slot slot : full ? new ArrayList<>(slots.values()) : changed) {
+      Entry latest = slot.latest;
+      Entry previous = full ? null : slot.sent;
+      slot.sent = latest;
+      slot.changed = false;
+      if (latest == null) {
+        slots.remove(slot.partition);
+      } else if (!latest.equals(previous)) {
+        toSend.add(latest);
+      }
+      // If the session uses topic names, do not put a recreated topic in the request's forgotten
+      // topics. The deleted topic and the new one have the same name, so the leader would remove
+      // the new one from the session (KIP-516).
+      if (previous != null
+          && (latest == null || (usesTopicIds && !latest.topicId().equals(previous.topicId())))) {
+        toForget.add(previous);
       }
     }
     changed.clear();
@@ -134,7 +156,13 @@ final class FollowerFetchSession {
   }
 
   /** Identifies a topic in a request, by either name or id. */
-  private record Topic(String name, Uuid id) {}
+  private record Topic(String name, Uuid id) {
+    static Topic of(Entry entry, boolean byId) {
+      return byId
+          ? new Topic("", entry.topicId())
+          : new Topic(entry.topicPartition().topic(), Uuid.ZERO);
+    }
+  }
 
   /**
    * Creates the entry for one topic in a Fetch request, from the topic's name, id and partitions.
@@ -148,14 +176,13 @@ final class FollowerFetchSession {
       boolean usesTopicIds,
       TopicFactory<T, P> topicOf,
       Function<Entry, P> partitionOf) {
-    Map<Topic, List<P>> topics = new LinkedHashMap<>();
+    if (partitions.isEmpty()) {
+      return List.of();
+    }
+    Map<Topic, List<P>> topics = new LinkedHashMap<>(2);
     for (Entry entry : partitions) {
       topics
-          .computeIfAbsent(
-              usesTopicIds
-                  ? new Topic("", entry.topicId())
-                  : new Topic(entry.topicPartition().topic(), Uuid.ZERO),
-              topic -> new ArrayList<>())
+          .computeIfAbsent(Topic.of(entry, usesTopicIds), topic -> new ArrayList<>())
           .add(partitionOf.apply(entry));
     }
     List<T> result = new ArrayList<>(topics.size());
