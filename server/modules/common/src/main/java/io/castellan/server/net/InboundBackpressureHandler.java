@@ -80,6 +80,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private long heldBytes;
   private boolean countsIncompleteRequest;
   private boolean paused;
+  private boolean holding;
 
   private int turnChunks;
   private boolean turnTimed;
@@ -163,6 +164,20 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
       paused = pause;
       updateReadState();
     }
+  }
+
+  /**
+   * Like {@link #setPaused}, but the socket is read until there is input to hold. That saves two
+   * system calls if the peer sends nothing in the meantime.
+   */
+  void setHolding(boolean hold) {
+    holding = hold;
+    updateReadState();
+  }
+
+  /** Returns whether input is waiting to be passed to the decoder. */
+  boolean hasHeldInput() {
+    return !held.isEmpty();
   }
 
   /** Discards all further input, and closes the connection once what was written is sent. */
@@ -300,7 +315,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
    * owns the buffer.
    */
   private boolean dispatch(ChannelHandlerContext ctx, ByteBuf input) {
-    while (!paused && !turnOver && !closing) {
+    while (!paused && !holding && !turnOver && !closing) {
       LargeRequestThrottler pacer =
           boundaryFinder.completesLargeRequest(input)
               ? LargeRequestThrottler.of(ctx.executor())
@@ -375,7 +390,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     if (channel.config().isAutoRead() != read) {
       channel.config().setAutoRead(read);
     }
-    boolean hasWork = held.isEmpty() ? inputClosed && !drained : !paused;
+    boolean hasWork = held.isEmpty() ? inputClosed && !drained : !paused && !holding;
     ChannelHandlerContext ctx = context;
     if (hasWork && !closing && !turnScheduled && ctx != null) {
       turnScheduled = true;

@@ -57,12 +57,6 @@ public final class ResponseQueue {
   private static final int MIN_COUNTED_BYTES = 1024;
 
   /**
-   * The number of unsent bulk responses at which reading pauses; see {@link #limitUnsent}. A
-   * consumer has one fetch in flight, and so never pauses.
-   */
-  static final int MAX_UNSENT_BULK = 2;
-
-  /**
    * What the socket may hold unsent while the peer requests more than it reads. Filling a whole
    * send buffer of several megabytes takes about a millisecond of the event loop's turn.
    */
@@ -87,6 +81,7 @@ public final class ResponseQueue {
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private Predicate<Object> isBulk = message -> false;
   private int unsentBulk;
+  private boolean socketLimited;
   private long outstandingBytes;
   private int outstandingWeight;
   private boolean full;
@@ -130,8 +125,8 @@ public final class ResponseQueue {
   }
 
   /**
-   * Pauses reading while {@link #MAX_UNSENT_BULK} bulk responses are unsent. These are large but
-   * hold no memory, like file regions, and so leave the channel writable.
+   * Holds back further requests while a bulk response is unsent. Such responses are large but hold
+   * no memory, like file regions, and so leave the channel writable.
    */
   public void limitUnsent(Predicate<Object> bulk) {
     isBulk = bulk;
@@ -283,7 +278,6 @@ public final class ResponseQueue {
         !paused
             && !closing
             && !full
-            && unsentBulk < MAX_UNSENT_BULK
             && !(throttled && outstandingWeight > 0)
             && queuedBytes.get() < PAUSE_QUEUED_BYTES
             && outstandingBytes < maxOutstandingBytes
@@ -400,9 +394,8 @@ public final class ResponseQueue {
     inWrite = true;
     try {
       if (isBulk.test(message)) {
-        if (++unsentBulk == MAX_UNSENT_BULK) {
-          limitSocket(BACKED_UP_SOCKET_BYTES);
-        }
+        unsentBulk++;
+        backpressure.setHolding(true);
         channel.write(message).addListener(this::onBulkSent);
       } else {
         channel.write(message, channel.voidPromise());
@@ -414,26 +407,26 @@ public final class ResponseQueue {
   }
 
   private void onBulkSent(Future<?> sent) {
-    if (unsentBulk-- == MAX_UNSENT_BULK) {
-      limitSocket(0);
-    }
-    if (sent.isSuccess()) {
-      updatePaused();
-    } else if (channel.isRegistered()) {
+    backpressure.setHolding(--unsentBulk > 0);
+    if (!sent.isSuccess() && channel.isRegistered()) {
       channel.pipeline().fireExceptionCaught(sent.cause()); // As a void promise does.
     }
   }
 
   /** Sets TCP_NOTSENT_LOWAT (tcp(7)), for which 0 is the system's default. */
-  private void limitSocket(int unsentBytes) {
-    if (channel instanceof EpollSocketChannel socket && socket.isOpen()) {
-      socket.config().setTcpNotSentLowAt(unsentBytes);
+  private void limitSocket(boolean limit) {
+    if (limit != socketLimited && channel instanceof EpollSocketChannel socket && socket.isOpen()) {
+      socketLimited = limit;
+      socket.config().setTcpNotSentLowAt(limit ? BACKED_UP_SOCKET_BYTES : 0);
     }
   }
 
   private void flush() {
     if (flushNeeded) {
       flushNeeded = false;
+      if (unsentBulk > 0) {
+        limitSocket(unsentBulk > 1 || backpressure.hasHeldInput());
+      }
       channel.flush();
     }
   }

@@ -79,6 +79,26 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
+  void holdsRequestsWhileBulkResponseIsUnsent() {
+    TestConnection connection = new TestConnection(100);
+    connection.responses.limitUnsent("bulk"::equals);
+    connection.stopReading();
+    connection.onRequest = slot -> slot.send("bulk");
+    connection.receive(1);
+    assertTrue(connection.channel.config().isAutoRead(), "a consumer with one fetch in flight");
+
+    connection.receive(5);
+    assertEquals(1, connection.requests.size());
+    assertFalse(connection.channel.config().isAutoRead());
+
+    connection.channel.pipeline().removeFirst();
+    connection.channel.flush();
+    connection.runTasks();
+    assertEquals(6, connection.channel.outboundMessages().size());
+    assertTrue(connection.channel.config().isAutoRead());
+  }
+
+  @Test
   void pausesReadingWhenLargeResponsesWaitForEarlierRequestToFinish() {
     TestConnection connection = new TestConnection(100);
     connection.receive(1);

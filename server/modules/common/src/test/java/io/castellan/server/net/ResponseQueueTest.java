@@ -57,21 +57,6 @@ class ResponseQueueTest {
   }
 
   @Test
-  void pausesReadingWhileBulkResponsesAreUnsent() {
-    responses.limitUnsent("bulk"::equals);
-    responses.next().send("bulk");
-    responses.next().send("small");
-    assertTrue(channel.config().isAutoRead());
-    responses.next().send("bulk");
-    assertFalse(channel.config().isAutoRead());
-
-    responses.onReadComplete();
-
-    assertEquals(3, channel.outboundMessages().size());
-    assertTrue(channel.config().isAutoRead());
-  }
-
-  @Test
   void flushCanBeDelayedUntilQueuedEventLoopTasksHaveRun() {
     List<Object> sentBefore = new ArrayList<>();
     responses.next().send("receipt");
