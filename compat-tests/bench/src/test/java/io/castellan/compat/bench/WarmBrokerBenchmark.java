@@ -2,7 +2,11 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.TempServerDirectories;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,12 +20,41 @@ final class WarmBrokerBenchmark {
   private static final String TOPIC = "warm";
   private static final int PARTITIONS = 6;
   private static final int RECORDS = 600_000;
-  private static final double GIGABYTES = 1e-9 * RECORDS * BenchmarkLoadGenerator.RECORD_SIZE;
+  private static final long BYTES = (long) RECORDS * BenchmarkLoadGenerator.RECORD_SIZE;
+  private static final double GIGABYTES = 1e-9 * BYTES;
+  private static final int FLOOR_ROUNDS = 6;
 
   private WarmBrokerBenchmark() {}
 
   static void measure(BenchmarkRun run) {
-    run.add(measure(run, BrokerUnderTest.KAFKA_4_4_0), measure(run, BrokerUnderTest.CASTELLAN));
+    Map<String, Double> apache = measure(run, BrokerUnderTest.KAFKA_4_4_0);
+    run.add(apache, measure(run, BrokerUnderTest.CASTELLAN));
+    addFloor(run, apache);
+  }
+
+  /** Adds rows that have {@link IoFloor} in Castellan's place. */
+  private static void addFloor(BenchmarkRun run, Map<String, Double> apache) {
+    List<Double> produce = new ArrayList<>();
+    List<Double> consume = new ArrayList<>();
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-floor");
+        IoFloor floor = new IoFloor(workspace.directory("logs"), PARTITIONS)) {
+      for (int round = 0; round < FLOOR_ROUNDS; round++) {
+        produce.add(floor.produce(BYTES));
+        consume.add(floor.consume(BYTES));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    run.add(floor("produce", apache, produce));
+    run.add(floor("consume", apache, consume));
+  }
+
+  private static BenchmarkResult floor(
+      String name, Map<String, Double> apache, List<Double> rounds) {
+    return new BenchmarkResult(
+        name + ", CPU s/GB of the I/O alone",
+        apache.getOrDefault(name + ", CPU s/GB", Double.NaN),
+        WarmUp.steadyMedian(rounds));
   }
 
   private static Map<String, Double> measure(BenchmarkRun run, BrokerUnderTest kind) {
