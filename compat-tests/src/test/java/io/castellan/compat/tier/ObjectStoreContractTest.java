@@ -193,6 +193,17 @@ class ObjectStoreContractTest {
   }
 
   @Test
+  void storeThatVerifiesTheCrcGetsEachPartOnce() throws IOException {
+    S3FaultProxy proxy = proxy();
+
+    open(proxy.port(), Map.of()).put(key, DATA, NONE);
+
+    // The creation, the wrong checksum, two parts, the completion and the read of the end.
+    assertEquals(6, proxy.requests());
+    assertArrayEquals(DATA, server().get(key));
+  }
+
+  @Test
   void survivesHangs() throws IOException {
     S3FaultProxy proxy = proxy();
     ObjectStore store = open(proxy.port(), Map.of("storage.s3.api.call.attempt.timeout", "1500"));

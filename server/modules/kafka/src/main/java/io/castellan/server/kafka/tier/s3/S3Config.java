@@ -43,6 +43,7 @@ public final class S3Config {
   final long callTimeoutMs;
   final long attemptTimeoutMs;
   final boolean checkCertificates;
+  final boolean alwaysMd5;
   final boolean pathStyle;
   final Supplier<AwsCredentialsProvider> credentials;
 
@@ -82,9 +83,8 @@ public final class S3Config {
     attemptTimeoutMs =
         config.number("s3.api.call.attempt.timeout", callTimeoutMs, 1, Long.MAX_VALUE);
     checkCertificates = config.flag("aws.certificate.check.enabled", true);
-    // Every upload has the MD5 that these ask for.
-    config.flag("aws.checksum.check.enabled", false);
-    config.flag("s3.legacy.md5.plugin.enabled", false);
+    boolean asksForCheck = config.flag("aws.checksum.check.enabled", false);
+    alwaysMd5 = config.flag("s3.legacy.md5.plugin.enabled", false) || asksForCheck;
     credentials = S3Credentials.parse(config, region, clock);
   }
 

@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.services.s3.model.DeleteObjectsRequest;
@@ -31,6 +32,7 @@ public final class S3Store implements ObjectStore {
   private final S3Config config;
   private final S3Caller caller;
   private final AtomicBoolean warned = new AtomicBoolean();
+  private final AtomicReference<PartChecksum> partChecksum;
 
   /**
    * Whether the server refuses DeleteObjects but takes DeleteObject, as Google Cloud Storage does.
@@ -44,6 +46,8 @@ public final class S3Store implements ObjectStore {
   S3Store(S3Config config, S3Caller.Timing timing) {
     this.config = config;
     this.caller = new S3Caller(config, timing);
+    this.partChecksum =
+        new AtomicReference<>(config.alwaysMd5 ? PartChecksum.MD5 : PartChecksum.UNDECIDED);
   }
 
   @Override
@@ -61,7 +65,7 @@ public final class S3Store implements ObjectStore {
   private void put(String key, UploadBody content, UploadThrottle throttle) throws IOException {
     VerifiedUpload upload = new VerifiedUpload(caller, config, key, content, throttle);
     try {
-      upload.run();
+      upload.run(partChecksum);
     } catch (IOException e) {
       throw upload.cancellation != null ? upload.cancellation : failure("write", key, e);
     }

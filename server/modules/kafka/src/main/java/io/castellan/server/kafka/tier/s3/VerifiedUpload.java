@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.tier.s3;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.server.objectstore.UploadThrottle;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,21 +10,28 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.model.ChecksumAlgorithm;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 import software.amazon.awssdk.services.s3.model.UploadPartResponse;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /**
  * Uploads one object, and proves that the store has it, because the local copy is deleted on that
- * word. The ETags vouch for the content, and a read of the object's end for its existence and size.
- * Where they do not, the whole object is read back.
+ * word. The ETags or the store's own {@linkplain PartChecksum check} vouch for the content, and a
+ * read of the object's end for its existence and size. Where they do not, the whole object is read
+ * back.
  */
 final class VerifiedUpload {
+  private static final Logger log = LoggerFactory.getLogger(VerifiedUpload.class);
   private static final int MAX_PARTS = 10_000;
   private static final int TAIL_BYTES = 4096;
   private static final String TYPE = "application/octet-stream";
@@ -39,6 +48,7 @@ final class VerifiedUpload {
   private boolean vouched = true;
   private int creations;
   private int completions;
+  private long acquiredBytes;
 
   /** What the throttle threw, which the SDK would wrap. */
   @Nullable IOException cancellation;
@@ -53,31 +63,65 @@ final class VerifiedUpload {
     storageClass = config.storageClass.equals("STANDARD") ? null : config.storageClass;
   }
 
-  void run() throws IOException {
+  /**
+   * Uploads the object.
+   *
+   * @param partChecksum what the store's uploads have found out, which this one updates
+   */
+  void run(AtomicReference<PartChecksum> partChecksum) throws IOException {
     acquire(0);
-    if (content.length() > config.partBytes) {
-      sendMultipart();
-    } else {
-      byte[] md5 = md5(0, content.length());
-      PutObjectRequest request =
-          PutObjectRequest.builder()
-              .bucket(config.bucket)
-              .key(key)
-              .storageClass(storageClass)
-              .contentMD5(Base64.getEncoder().encodeToString(md5))
-              .build();
-      PutObjectResponse response =
-          caller.call(S3Reply.STORED, s3 -> s3.putObject(request, body(0, content.length())));
-      checkEtag(response.eTag(), response.serverSideEncryptionAsString(), md5);
+    if (content.length() <= config.partBytes) {
+      sendWhole();
+      return;
     }
+    PartChecksum checksum = requireNonNull(partChecksum.get());
     try {
-      readBack();
+      sendMultipart(checksum);
+      partChecksum.compareAndSet(
+          checksum, checksum == PartChecksum.MD5 ? checksum : PartChecksum.CRC32);
     } catch (IOException e) {
-      throw new IOException("the upload cannot be read back: " + e.getMessage(), e);
+      if (checksum == PartChecksum.MD5
+          || cancellation != null
+          || S3Failure.hasCode(e, "NoSuchUpload")) {
+        throw e;
+      }
+      if (checksum == PartChecksum.CRC32) {
+        // Another server may have taken the store's place.
+        partChecksum.compareAndSet(checksum, PartChecksum.UNDECIDED);
+        throw e;
+      }
+      // Stores refuse a trailer in many ways. An outage fails this attempt too, and decides
+      // nothing.
+      sendMultipart(PartChecksum.MD5);
+      if (partChecksum.compareAndSet(checksum, PartChecksum.MD5)) {
+        log.info(
+            "Uploads to {} use MD5, which costs more CPU time than CRC32 reason={}",
+            config,
+            e.getMessage());
+      }
     }
   }
 
-  private void sendMultipart() throws IOException {
+  private void sendWhole() throws IOException {
+    acquireUpTo(content.length());
+    byte[] md5 = md5(0, content.length());
+    PutObjectRequest request =
+        PutObjectRequest.builder()
+            .bucket(config.bucket)
+            .key(key)
+            .storageClass(storageClass)
+            .contentMD5(Base64.getEncoder().encodeToString(md5))
+            .build();
+    PutObjectResponse response =
+        caller.call(S3Reply.STORED, s3 -> s3.putObject(request, body(0, content.length())));
+    checkEtag(response.eTag(), response.serverSideEncryptionAsString(), md5);
+    verify();
+  }
+
+  private void sendMultipart(PartChecksum checksum) throws IOException {
+    boolean usesCrc = checksum != PartChecksum.MD5;
+    creations = 0;
+    completions = 0;
     String id =
         caller
             .call(
@@ -91,6 +135,7 @@ final class VerifiedUpload {
                               .bucket(config.bucket)
                               .key(key)
                               .contentType(TYPE)
+                              .checksumAlgorithm(usesCrc ? ChecksumAlgorithm.CRC32 : null)
                               .storageClass(storageClass));
                 })
             .uploadId();
@@ -102,7 +147,10 @@ final class VerifiedUpload {
       if (creations > 1) {
         upload.abortDuplicates(caller);
       }
-      complete(id, sendParts(id));
+      if (checksum == PartChecksum.UNDECIDED) {
+        checkThatCrcIsVerified(id);
+      }
+      complete(id, sendParts(id, usesCrc));
     } catch (IOException | RuntimeException e) {
       try {
         upload.abort(caller, ABORT_TIMEOUT_MS);
@@ -111,31 +159,71 @@ final class VerifiedUpload {
       }
       throw e;
     }
+    verify();
   }
 
-  private List<CompletedPart> sendParts(String id) throws IOException {
+  /** Sends a part of one byte with the CRC32 of none. The real first part takes its number. */
+  private void checkThatCrcIsVerified(String id) throws IOException {
+    UploadPartRequest request =
+        part(id, 1)
+            .checksumCRC32("AAAAAA==")
+            .overrideConfiguration(
+                options -> options.putHeader(UnsignedUploads.TRAILER, "x-amz-checksum-crc32"))
+            .build();
+    caller.call(
+        S3Reply.STORED,
+        s3 -> {
+          try {
+            s3.uploadPart(request, RequestBody.fromBytes(new byte[1]));
+          } catch (S3Exception e) {
+            if (S3Failure.hasCode(
+                S3Failure.of(e, List.of()),
+                "BadDigest",
+                "InvalidDigest",
+                "XAmzContentChecksumMismatch")) {
+              return e;
+            }
+            throw e;
+          }
+          throw S3Failure.permanent("the store accepts a wrong CRC32");
+        });
+  }
+
+  private UploadPartRequest.Builder part(String id, int number) {
+    return UploadPartRequest.builder()
+        .bucket(config.bucket)
+        .key(key)
+        .uploadId(id)
+        .partNumber(number);
+  }
+
+  private List<CompletedPart> sendParts(String id, boolean usesCrc) throws IOException {
     long partBytes = Math.max(config.partBytes, (content.length() - 1) / MAX_PARTS + 1);
     List<CompletedPart> parts = new ArrayList<>();
     while (parts.size() * partBytes < content.length()) {
       long from = parts.size() * partBytes;
       long to = Math.min(content.length(), from + partBytes);
-      byte[] md5 = md5(from, to);
+      acquireUpTo(to);
+      byte[] md5 = usesCrc ? null : md5(from, to);
+      UploadPartRequest.Builder part = part(id, parts.size() + 1);
       UploadPartRequest request =
-          UploadPartRequest.builder()
-              .bucket(config.bucket)
-              .key(key)
-              .uploadId(id)
-              .partNumber(parts.size() + 1)
-              .contentMD5(Base64.getEncoder().encodeToString(md5))
-              .build();
+          md5 == null
+              ? part.checksumAlgorithm(ChecksumAlgorithm.CRC32).build()
+              : part.contentMD5(Base64.getEncoder().encodeToString(md5)).build();
       UploadPartResponse response =
           caller.call(S3Reply.STORED, s3 -> s3.uploadPart(request, body(from, to)));
       if (response.eTag() == null) {
         throw S3Failure.permanent("the response for a part has no ETag");
       }
-      checkEtag(response.eTag(), response.serverSideEncryptionAsString(), md5);
+      if (md5 != null) {
+        checkEtag(response.eTag(), response.serverSideEncryptionAsString(), md5);
+      }
       parts.add(
-          CompletedPart.builder().partNumber(request.partNumber()).eTag(response.eTag()).build());
+          CompletedPart.builder()
+              .partNumber(request.partNumber())
+              .eTag(response.eTag())
+              .checksumCRC32(usesCrc ? response.checksumCRC32() : null)
+              .build());
     }
     return parts;
   }
@@ -172,6 +260,14 @@ final class VerifiedUpload {
                 || (encryption != null && encryption.startsWith("aws:kms")));
   }
 
+  private void verify() throws IOException {
+    try {
+      readBack();
+    } catch (IOException e) {
+      throw new IOException("the upload cannot be read back: " + e.getMessage(), e);
+    }
+  }
+
   private void readBack() throws IOException {
     long length = content.length();
     if (length == 0) {
@@ -193,9 +289,17 @@ final class VerifiedUpload {
     }
   }
 
-  /** The quota is acquired with the checksum. S3 would time out a request that waited for it. */
+  /** The quota is acquired before a request, because S3 would time out one that waited for it. */
+  private void acquireUpTo(long position) throws IOException {
+    while (acquiredBytes < position) {
+      int bytes = (int) Math.min(UploadThrottle.BLOCK_BYTES, position - acquiredBytes);
+      acquire(bytes);
+      acquiredBytes += bytes;
+    }
+  }
+
   private byte[] md5(long from, long to) throws IOException {
-    return Md5Utils.computeMD5Hash(content.open(from, to, this::acquire));
+    return Md5Utils.computeMD5Hash(content.open(from, to, bytes -> acquire(0)));
   }
 
   private RequestBody body(long from, long to) throws IOException {

@@ -7,8 +7,8 @@
  * is reading. Nor are its retries, which cannot resume a download, and whose backoff only an
  * interrupt ends.
  *
- * <p>Uploads carry {@code Content-MD5} in place of the SDK's cheaper checksums, which some servers
- * reject and others ignore.
+ * <p>Some servers reject the SDK's cheap checksums and others ignore them. Uploads therefore carry
+ * {@code Content-MD5}, except the parts for a store that has proved to verify a CRC32.
  */
 @NullMarked
 package io.castellan.server.kafka.tier.s3;

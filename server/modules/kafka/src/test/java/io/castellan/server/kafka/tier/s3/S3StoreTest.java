@@ -359,7 +359,72 @@ class S3StoreTest {
         s3.lines());
   }
 
+  @Test
+  void partsCarryOnlyACrcOnceTheStoreHasRefusedAWrongOne() throws IOException {
+    fixture.keys.put("s3.multipart.upload.part.size", "5242880");
+    S3Store store = fixture.open();
+    String part = response(200, "", "ETag: e", "x-amz-checksum-crc32: echo");
+    String tail = tail(TWO_PARTS.length);
+    s3.respond(CREATED, error(400, "BadDigest"), part, part, COMPLETED, tail);
+    s3.respond(CREATED, part, part, COMPLETED, tail);
+
+    store.put("k", TWO_PARTS, NONE);
+    store.put("k", TWO_PARTS, NONE);
+
+    assertEquals("CRC32", s3.seen.get(0).header("x-amz-checksum-algorithm"));
+    String zeroByte = "1\r\n\0\r\n0\r\nx-amz-checksum-crc32:%s\r\n\r\n";
+    assertEquals(zeroByte.formatted("AAAAAA=="), s3.seen.get(1).body());
+    assertEquals(zeroByte.formatted("0gLvjQ=="), s3.seen.get(3).body());
+    for (Seen put : s3.seen.subList(1, 4)) {
+      assertEquals("STREAMING-UNSIGNED-PAYLOAD-TRAILER", put.header("x-amz-content-sha256"));
+      assertEquals("x-amz-checksum-crc32", put.header("x-amz-trailer"));
+      assertEquals("", put.header("content-md5") + put.header("x-amz-checksum-crc32"));
+    }
+    assertTrue(s3.seen.get(4).body().contains("<ChecksumCRC32>echo<"));
+
+    // After a failure the store must prove it again, and an outage does not decide for MD5.
+    s3.respond(error(403, "A"), error(403, "B"), error(403, "C"));
+    assertFails("A: Text", () -> store.put("k", TWO_PARTS, NONE));
+    assertFails("C: Text", () -> store.put("k", TWO_PARTS, NONE));
+    s3.seen.clear();
+    s3.respond(CREATED, error(400, "BadDigest"), part, part, COMPLETED, tail);
+    store.put("k", TWO_PARTS, NONE);
+    assertEquals(zeroByte.formatted("AAAAAA=="), s3.seen.get(1).body());
+  }
+
+  @Test
+  void storeThatIgnoresOrRejectsTheCrcGetsMd5AndTheQuotaIsChargedOnce() throws IOException {
+    fixture.keys.put("s3.multipart.upload.part.size", "5242880");
+    String mismatch = error(400, "BadDigest");
+    String rejected = error(400, "InvalidArgument");
+    String[][] trials = {
+      {rejected},
+      {CREATED, PART, DELETED},
+      {CREATED, rejected, DELETED},
+      {CREATED, mismatch, PART, PART, rejected, DELETED},
+      {CREATED, mismatch, PART, PART, COMPLETED, error(404, "NoSuchKey")}
+    };
+    for (String[] trial : trials) {
+      S3Store store = fixture.open();
+      AtomicLong acquired = new AtomicLong();
+      s3.seen.clear();
+      s3.respond(trial);
+      for (int upload = 0; upload < 2; upload++) {
+        s3.respond(CREATED, PART, PART, COMPLETED, tail(TWO_PARTS.length));
+        store.put("k", TWO_PARTS, acquired::addAndGet);
+      }
+
+      assertEquals(2L * TWO_PARTS.length, acquired.get());
+      assertEquals(trial.length + 10, s3.seen.size());
+      for (Seen seen : s3.seen.subList(trial.length, s3.seen.size())) {
+        assertEquals(seen.line().startsWith("PUT"), seen.headers().containsKey("content-md5"));
+        assertFalse(seen.headers().toString().contains("checksum"));
+      }
+    }
+  }
+
   private void putTwoParts() throws IOException {
+    fixture.keys.put("aws.checksum.check.enabled", "true");
     fixture.keys.put("s3.multipart.upload.part.size", "5242880");
     fixture.open().put("k", TWO_PARTS, NONE);
   }
