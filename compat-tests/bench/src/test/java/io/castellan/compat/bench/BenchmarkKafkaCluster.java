@@ -62,10 +62,6 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
             directories.get(id), ports.get(id), connect, config.toArray(new String[0]));
   }
 
-  int zooKeeperPort() {
-    return zooKeeperPort;
-  }
-
   ServerProcess broker(int id) {
     return brokers.get(id);
   }

@@ -44,6 +44,7 @@ record BenchmarkOptions(
           List.of(
               BenchmarkPhase.PRODUCTION,
               BenchmarkPhase.BACKLOG,
+              BenchmarkPhase.WIDE,
               BenchmarkPhase.AMQP,
               BenchmarkPhase.AMQP_SHAPES,
               BenchmarkPhase.AMQP_CLUSTER,

@@ -37,12 +37,14 @@ enum BenchmarkPhase {
   IDLE(SharedRunners.SINGLE_BROKER),
   /** Produces 1 KiB records with acks=all to three replicating brokers. */
   REPLICATE(run -> new ReplicationBenchmark(run.loadGenerator()).run(run::add)),
-  /** Measures the CPU time of three brokers with 3,000 idle partitions. */
-  QUIET(run -> run.add(new IdleClusterBenchmark(run.loadGenerator()).run())),
   /** Measures how long a producer waits for a new leader when one of three brokers is killed. */
   GAP(run -> new LeaderFailoverBenchmark(run.loadGenerator()).run(run::add)),
-  /** Measures controller and leader failover with 10,000 partitions on three brokers. */
-  FAILOVER(run -> new LargeClusterBenchmark(run.loadGenerator()).run(run::add)),
+  /** Measures three KRaft nodes with 1,000 partitions: creation, rest, restarts and failover. */
+  WIDE(SharedRunners.WIDE),
+  /** This and the next two are other names for {@link #WIDE}. */
+  QUIET(SharedRunners.WIDE, Selection.ONLY_BY_NAME),
+  FAILOVER(SharedRunners.WIDE, Selection.ONLY_BY_NAME),
+  KRAFT_PARTITIONS(SharedRunners.WIDE, Selection.ONLY_BY_NAME),
   /** Measures the creation of a topic with 1,000 partitions. */
   PARTITIONS(run -> run.add(new ManyPartitionsBenchmark(run.loadGenerator()).measureCreation())),
   /** Measures the restart of a killed broker that has records in 200 partitions. */
@@ -92,14 +94,12 @@ enum BenchmarkPhase {
   ENSEMBLE(run -> new ZkEnsembleBenchmark(run.loadGenerator()).measureUnderLoad(run::add)),
   /** Measures the time to elect a new leader in a three-server ZooKeeper ensemble. */
   ELECTION(run -> run.add(ZkEnsembleBenchmark.measureElections())),
-  /** Runs the four KRAFT_ phases below. */
+  /** Runs the three KRAFT_ phases below. */
   KRAFT(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
   /** Measures a combined KRaft node's startup, and its memory at rest. */
   KRAFT_START(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
   /** Measures the time from killing the active controller of three until a metadata write. */
   KRAFT_FAILOVER(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
-  /** Measures the creation of 10,000 partitions, until each has accepted a record. */
-  KRAFT_PARTITIONS(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
   /** Measures the CPU time of producing and consuming, also against ZooKeeper mode. */
   KRAFT_DATA(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
   /** Measures three KRaft nodes at a low rate and at their highest, and with more partitions. */
@@ -183,6 +183,8 @@ enum BenchmarkPhase {
             brokers.run(run.options().phases());
           }
         };
+
+    static final Runner WIDE = WideClusterBenchmark::measure;
 
     static final Runner KRAFT = KraftBenchmark::measure;
 

@@ -15,34 +15,20 @@ import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
 import io.castellan.testing.KafkaRequests;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
-import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
-import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
-import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
  * Compares Castellan with Apache Kafka 4.4.0, both in KRaft mode and with their default configs.
@@ -53,11 +39,6 @@ final class KraftBenchmark {
 
   private static final int STARTS = 3;
   private static final int KILLS = 5;
-  private static final int PARTITIONS = Integer.getInteger("castellan.bench.partitions", 10_000);
-
-  /** Apache's controller refuses a request for 10,000 partitions. */
-  private static final int PARTITIONS_PER_TOPIC = 1_000;
-
   private static final int RECORDS = 400_000;
   private static final int PRODUCE_ROUNDS = 5;
   private static final int CONSUME_ROUNDS = 8;
@@ -77,13 +58,6 @@ final class KraftBenchmark {
               "KRaft: controller failover, s",
               failoverSeconds(APACHE_4_4),
               failoverSeconds(CASTELLAN)));
-    }
-    if (selected.test(BenchmarkPhase.KRAFT_PARTITIONS)) {
-      run.add(
-          new BenchmarkResult(
-              String.format(Locale.ROOT, "KRaft: creation of %,d partitions, s", PARTITIONS),
-              creationSeconds(APACHE_4_4),
-              creationSeconds(CASTELLAN)));
     }
     if (selected.test(BenchmarkPhase.KRAFT_DATA)) {
       measureDataPath(run);
@@ -123,36 +97,18 @@ final class KraftBenchmark {
       start(cluster, server);
       double[] seconds = new double[KILLS];
       for (int kill = 0; kill < KILLS; kill++) {
-        createTopic(cluster, "before-" + kill, 1);
+        createTopic(cluster, "before-" + kill);
         cluster.awaitCaughtUp();
         int leader = cluster.leader();
         long startNanos = System.nanoTime();
         cluster.kill(leader);
-        createTopic(cluster, "after-" + kill, 1);
+        createTopic(cluster, "after-" + kill);
         seconds[kill] = (System.nanoTime() - startNanos) / 1e9;
         cluster.start(server, leader);
       }
       System.err.println("Failovers of " + server + ", s: " + Arrays.toString(seconds));
       Arrays.sort(seconds);
       return seconds[KILLS / 2];
-    }
-  }
-
-  /** Returns the time from the first request until every new partition has accepted a record. */
-  private static double creationSeconds(KraftServer server) {
-    try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
-        KraftCluster cluster = singleNode(workspace, server)) {
-      createTopic(cluster, "warm-up", 1);
-      writeToAll(cluster, "warm-up", 1);
-      int topics = Math.max(1, PARTITIONS / PARTITIONS_PER_TOPIC);
-      long startNanos = System.nanoTime();
-      for (int topic = 0; topic < topics; topic++) {
-        createTopic(cluster, "many-" + topic, PARTITIONS / topics);
-      }
-      for (int topic = 0; topic < topics; topic++) {
-        writeToAll(cluster, "many-" + topic, PARTITIONS / topics);
-      }
-      return (System.nanoTime() - startNanos) / 1e9;
     }
   }
 
@@ -232,16 +188,13 @@ final class KraftBenchmark {
   }
 
   /** Repeats the request until the controller has committed the topic. */
-  private static void createTopic(KraftCluster cluster, String name, int partitions) {
+  private static void createTopic(KraftCluster cluster, String name) {
     CreateTopicsRequestData request =
         new CreateTopicsRequestData().setTimeoutMs((int) TIMEOUT.toMillis());
     request
         .topics()
         .add(
-            new CreatableTopic()
-                .setName(name)
-                .setNumPartitions(partitions)
-                .setReplicationFactor((short) 1));
+            new CreatableTopic().setName(name).setNumPartitions(1).setReplicationFactor((short) 1));
     Await.until(
         "the creation of " + name,
         TIMEOUT,
@@ -255,43 +208,5 @@ final class KraftBenchmark {
                       .errorCode());
           return error == Errors.NONE || error == Errors.TOPIC_ALREADY_EXISTS;
         });
-  }
-
-  /** Sends one record to each partition, again and again to those that refuse it. */
-  private static void writeToAll(KraftCluster cluster, String topic, int partitions) {
-    Set<Integer> remaining =
-        IntStream.range(0, partitions).boxed().collect(Collectors.toCollection(TreeSet::new));
-    MemoryRecords record =
-        MemoryRecords.withRecords(
-            Compression.NONE, new SimpleRecord(System.currentTimeMillis(), new byte[1]));
-    Predicate<Collection<Integer>> write =
-        indexes -> {
-          TopicProduceData data = new TopicProduceData().setName(topic);
-          indexes.forEach(
-              index ->
-                  data.partitionData()
-                      .add(new PartitionProduceData().setIndex(index).setRecords(record)));
-          ProduceRequestData request =
-              new ProduceRequestData().setAcks((short) -1).setTimeoutMs((int) TIMEOUT.toMillis());
-          request.topicData().add(data);
-          try {
-            KafkaRequests.send(cluster.port(1), request, 9, ProduceResponseData.class, TIMEOUT)
-                .responses()
-                .stream()
-                .flatMap(response -> response.partitionResponses().stream())
-                .filter(partition -> partition.errorCode() == Errors.NONE.code())
-                .forEach(partition -> remaining.remove(partition.index()));
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-          return Collections.disjoint(remaining, indexes);
-        };
-    // One partition is asked until it is ready, so that the waiting costs the broker little.
-    Await.until(
-        "a write to every partition of " + topic,
-        TIMEOUT,
-        () ->
-            write.test(List.of(remaining.iterator().next()))
-                && (remaining.isEmpty() || write.test(List.copyOf(remaining))));
   }
 }
