@@ -298,16 +298,18 @@ public final class LeaderEpochFileCache {
     entries = List.of();
   }
 
-  /** Writes the checkpoint file if the entries have changed since the last write. */
-  void writeIfDirty() {
-    if (dirty) {
-      write();
+  /**
+   * Writes the checkpoint file if the entries have changed since the last write.
+   *
+   * @return true if it did, which also fsyncs the log's directory
+   */
+  boolean writeIfDirty() {
+    if (!dirty) {
+      return false;
     }
-  }
-
-  private void write() {
     checkpoint.write(format(entries));
     dirty = false;
+    return true;
   }
 
   /** Returns the content of a checkpoint file. */

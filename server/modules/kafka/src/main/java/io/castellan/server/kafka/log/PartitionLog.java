@@ -1101,6 +1101,19 @@ public final class PartitionLog {
    * Writes and fsyncs everything that {@link #close} needs. May be retried if the disk was full.
    */
   public void flushForClose() {
+    Runnable fsyncs = prepareClose();
+    if (fsyncs != null) {
+      DurableFileOps.fsyncParent(directory);
+      fsyncs.run();
+    }
+  }
+
+  /**
+   * Does the writes of {@link #flushForClose}, and returns its fsyncs, or null if it needs none.
+   * The caller first fsyncs the log directory, which many logs share. Any thread may then run them,
+   * but the lane must not use the log until they have ended.
+   */
+  public @Nullable Runnable prepareClose() {
     commitIfStaged();
     checkActiveSegment();
     finishTruncation();
@@ -1113,7 +1126,9 @@ public final class PartitionLog {
       flusher.onSnapshot(
           ProducerStateSnapshotFile.write(directory, offsets.logEndOffset, producers, false));
     }
-    flusher.flushForClose(segments.array(), offsets.logEndOffset);
+    return flusher.needsFlushForClose(offsets.logEndOffset)
+        ? () -> flusher.flushForClose(segments.array(), offsets.logEndOffset)
+        : null;
   }
 
   /**

@@ -77,11 +77,14 @@ final class PartitionLogFlusher {
 
   /**
    * Finalizes the active segment before a roll and truncates its unused preallocated space. If the
-   * segment is already fully flushed, this also fsyncs the truncation. Otherwise a power loss could
-   * restore the trailing zeros in a segment that recovery never scans.
+   * segment is already fully flushed, no later flush visits it, so this also fsyncs its indexes and
+   * the truncation. Otherwise a power loss could restore the trailing zeros in a segment that
+   * recovery never scans.
    */
   void seal(LogSegment active, long endOffset, TopicConfig config) {
-    active.seal();
+    if (active.seal() && recoveryPoint == endOffset) {
+      active.indexes().fsync();
+    }
     if (config.preallocate() && recoveryPoint == endOffset) {
       active.fsync();
     }
@@ -145,6 +148,18 @@ final class PartitionLogFlusher {
 
   /** Fsyncs the whole log and advances the recovery point to the log end offset. */
   void flush(LogSegment[] segments, long endOffset) {
+    fsyncFiles(segments);
+    if (!directorySynced) {
+      fsyncDirectory(directory);
+      // If the log is still empty, it has no segment files yet. Its first append will create them,
+      // so the next flush must fsync the directory again.
+      directorySynced = segments[segments.length - 1].hasFiles();
+    }
+    epochs.writeIfDirty();
+    onAllFlushed(endOffset);
+  }
+
+  private void fsyncFiles(LogSegment[] segments) {
     int activeIndex = segments.length - 1;
     for (int i = firstUnflushedIndex(segments); i < activeIndex; i++) {
       segments[i].fsyncWithIndexes();
@@ -152,28 +167,31 @@ final class PartitionLogFlusher {
     segments[activeIndex].fsync();
     unflushedSnapshots.forEach(ProducerStateSnapshotFile::fsync);
     unflushedSnapshots.clear();
-    if (!directorySynced) {
-      fsyncDirectory(directory);
-      // If the log is still empty, it has no segment files yet. Its first append will create them,
-      // so the next flush must fsync the directory again.
-      directorySynced = segments[activeIndex].hasFiles();
-    }
-    epochs.writeIfDirty();
+  }
+
+  private void onAllFlushed(long endOffset) {
     recoveryPoint = endOffset;
     unflushedRecords = 0;
     unflushedSinceMs = -1;
   }
 
+  /** Returns whether {@link #flushForClose} has anything to do. */
+  boolean needsFlushForClose(long endOffset) {
+    boolean hasUnflushedMetadata = indexesWritten || !unflushedSnapshots.isEmpty();
+    return recoveryPoint < endOffset || (hasUnflushedMetadata && endOffset > 0);
+  }
+
   /**
-   * Fsyncs the whole log, including the active segment's indexes, unless nothing has changed since
-   * the last flush.
+   * Fsyncs each of the log's files, the active segment's indexes included, and then its directory.
+   * The directory's own name must be durable already.
    */
   void flushForClose(LogSegment[] segments, long endOffset) {
-    boolean hasUnflushedMetadata = indexesWritten || !unflushedSnapshots.isEmpty();
-    if (recoveryPoint < endOffset || (hasUnflushedMetadata && endOffset > 0)) {
-      flush(segments, endOffset);
-      segments[segments.length - 1].fsyncWithIndexes();
+    fsyncFiles(segments);
+    segments[segments.length - 1].indexes().fsync();
+    if (!epochs.writeIfDirty()) {
+      DurableFileOps.fsyncDirectory(directory);
     }
+    onAllFlushed(endOffset);
     indexesWritten = false;
   }
 

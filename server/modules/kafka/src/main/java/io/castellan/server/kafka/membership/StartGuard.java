@@ -93,8 +93,7 @@ public final class StartGuard {
             || directories.hasLostLogs();
     Map<String, Content> contents = new HashMap<>();
     if (decision.isOutOfStep()) {
-      found.forEach(
-          (directory, own) -> contents.put(own.id(), LogDigest.of(directory, Long.MAX_VALUE)));
+      found.forEach((directory, own) -> contents.put(own.id(), LogDigest.contentOf(directory)));
     }
     String retention =
         decision.isMetadataOlder() ? RetentionDigest.read(store.configs(), brokerId) : "";
@@ -251,9 +250,7 @@ public final class StartGuard {
     for (LogDirectory directory : writable) {
       DirectoryState state = directory.state();
       String digest =
-          isStop && !directories.hasLostLogs()
-              ? LogDigest.of(directory, STOP_TIMEOUT_MS).digest()
-              : "";
+          isStop && !directories.hasLostLogs() ? LogDigest.of(directory, STOP_TIMEOUT_MS) : "";
       boolean standIn =
           state.lostLogs().stream().filter(this::isSingle).anyMatch(state::isReplaced);
       run.directories().put(runs.idOf(directory), new Entry(number, digest, standIn, awaited));

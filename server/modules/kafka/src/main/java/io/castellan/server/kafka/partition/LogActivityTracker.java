@@ -19,14 +19,23 @@ final class LogActivityTracker {
   /** The checkpoint offsets of every log. Those of an active log may be outdated. */
   private final Map<TopicPartition, LogCheckpointOffsets> offsets = new LinkedHashMap<>();
 
+  private volatile boolean hasActive;
+
   /** Starts tracking a partition's log, which is active at first. */
   void add(Partition partition) {
     active.put(partition.topicPartition(), partition);
+    hasActive = true;
+  }
+
+  /** Returns whether any log is active. Thread-safe. */
+  boolean hasActive() {
+    return hasActive;
   }
 
   void remove(Partition partition) {
     partition.log().setNextChangeListener(null);
     active.remove(partition.topicPartition());
+    hasActive = !active.isEmpty();
     offsets.remove(partition.topicPartition());
   }
 
@@ -39,6 +48,7 @@ final class LogActivityTracker {
   void maybeMarkIdle(Partition partition) {
     PartitionLog log = partition.log();
     if (!log.hasPendingMaintenance() && active.remove(partition.topicPartition(), partition)) {
+      hasActive = !active.isEmpty();
       captureOffsets(partition);
       log.setNextChangeListener(() -> add(partition));
     }

@@ -7,11 +7,17 @@ import org.jspecify.annotations.Nullable;
 
 /** The storage lanes, checkpoint writer and disk state of one log directory. Thread-safe. */
 final class LogDirStorage {
+  private static final int MAX_CLOSING_LOGS = 32;
+
+  /** A closing log opens its files beyond the limit on open segments, so it needs this share. */
+  private static final int OPEN_SEGMENTS_PER_CLOSING_LOG = 16;
+
   private final LogDirectory directory;
   private final LogDirLanes lanes;
   private final List<StorageLane> storageLanes;
   private final LogDirCheckpointWriter checkpoints;
   private final DiskSpaceMonitor diskSpace;
+  private final int closingLogs;
   private volatile boolean stalled;
 
   /**
@@ -25,6 +31,7 @@ final class LogDirStorage {
     this.lanes = lanes;
     this.diskSpace = new DiskSpaceMonitor(directory.path());
     this.checkpoints = new LogDirCheckpointWriter(logManager, directory, lanes.checkpoints());
+    this.closingLogs = Math.min(MAX_CLOSING_LOGS, maxOpenSegments / OPEN_SEGMENTS_PER_CLOSING_LOG);
     int segmentsPerLane = Math.max(1, maxOpenSegments / lanes.storage().all().size());
     this.storageLanes =
         lanes.storage().all().stream()
@@ -47,6 +54,11 @@ final class LogDirStorage {
   /** Returns the storage lanes that have been given work. The others have no thread yet. */
   List<StorageLane> usedStorageLanes() {
     return storageLanes.stream().filter(StorageLane::isUsed).toList();
+  }
+
+  /** Returns how many logs a storage lane may fsync at a time during shutdown. */
+  int closingLogsPerLane() {
+    return Math.max(1, closingLogs / storageLanes.size());
   }
 
   LogDirCheckpointWriter checkpoints() {

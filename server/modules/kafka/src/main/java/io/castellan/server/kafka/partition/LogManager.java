@@ -416,6 +416,7 @@ public final class LogManager implements AutoCloseable {
       Map<LogDirectory, List<LogCheckpointOffsets>> offsetsByDirectory,
       AtomicInteger closedLogs) {
     owner.closeLogs(
+        storageOf(owner.directory()).closingLogsPerLane(),
         (directory, offsets) -> {
           closedLogs.incrementAndGet();
           offsetsByDirectory.computeIfPresent(

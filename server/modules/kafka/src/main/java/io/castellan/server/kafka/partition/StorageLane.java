@@ -11,6 +11,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -196,6 +197,11 @@ final class StorageLane {
     }
   }
 
+  /** Returns whether any log may need the frequent maintenance tasks. Thread-safe. */
+  boolean hasActiveLogs() {
+    return activity.hasActive();
+  }
+
   LogActivityTracker activity() {
     lane.assertOwner();
     return activity;
@@ -302,33 +308,46 @@ final class StorageLane {
   /**
    * Closes and removes all logs.
    *
+   * @param maxInFlight how many logs may be fsynced at a time
    * @param onClosed receives each log's directory and final offsets
    * @param onFailure receives each log that could not be closed
    * @param onUnclean receives the directory of each log that needs recovery at the next startup
    */
   void closeLogs(
+      int maxInFlight,
       BiConsumer<LogDirectory, LogCheckpointOffsets> onClosed,
       BiConsumer<PartitionLog, StorageException> onFailure,
       Consumer<LogDirectory> onUnclean) {
     lane.assertOwner();
+    BiConsumer<PartitionLog, @Nullable StorageException> report =
+        (partitionLog, failure) -> {
+          if (failure != null) {
+            onFailure.accept(partitionLog, failure);
+          } else if (partitionLog.pendingVerification() != null) {
+            onUnclean.accept(directory);
+          }
+          // Unless the disk has failed, the log's offsets are still valid and can be checkpointed.
+          if (failure == null || failure.isRetriable() || failure.getCause() == null) {
+            onClosed.accept(directory, partitionLog.checkpointOffsets());
+          }
+        };
+    // All partitions stop first, so that their callbacks cannot reach a log that is being fsynced.
+    List<PartitionLog> stopped = new ArrayList<>();
     for (HostedPartition entry : hosted.values()) {
-      PartitionLog partitionLog = entry.partition().log();
-      activity.remove(entry.partition());
-      try {
-        boolean online = !entry.partition().isOffline();
-        entry.partition().onStop();
-        partitionLog.close();
-        if (!online || partitionLog.pendingVerification() != null) {
-          onUnclean.accept(entry.directory());
-        }
-        onClosed.accept(entry.directory(), partitionLog.checkpointOffsets());
-      } catch (StorageException e) {
-        onFailure.accept(partitionLog, e);
-        if (e.isRetriable() || e.getCause() == null) {
-          // The disk has not failed, so the log's offsets are still valid and can be checkpointed.
-          onClosed.accept(entry.directory(), partitionLog.checkpointOffsets());
-        }
+      Partition partition = entry.partition();
+      activity.remove(partition);
+      if (partition.isOffline()) {
+        onUnclean.accept(directory);
       }
+      try {
+        partition.onStop();
+        stopped.add(partition.log());
+      } catch (StorageException e) {
+        report.accept(partition.log(), e);
+      }
+    }
+    try (LogCloser closer = new LogCloser(maxInFlight)) {
+      stopped.forEach(each -> closer.add(each, failure -> report.accept(each, failure)));
     }
     hosted.clear();
     if (!detached.isEmpty()) {

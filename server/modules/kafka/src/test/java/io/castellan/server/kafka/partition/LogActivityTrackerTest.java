@@ -52,8 +52,10 @@ class LogActivityTrackerTest {
   }
 
   private boolean isActive() {
-    return onLane(
-        partition -> partition.storage().activity().activePartitions().contains(partition));
+    boolean active =
+        onLane(partition -> partition.storage().activity().activePartitions().contains(partition));
+    assertEquals(active, onLane(partition -> partition.storage().hasActiveLogs()));
+    return active;
   }
 
   private boolean becomesIdle() {

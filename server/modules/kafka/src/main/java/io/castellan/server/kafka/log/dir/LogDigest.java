@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /** Tells whether a directory's closed logs have changed, from the end of each. */
@@ -25,24 +26,39 @@ public final class LogDigest {
 
   private LogDigest() {}
 
-  /** Leaves out the logs that have never had a record. The digest is empty after the timeout. */
-  public static StartDecision.Content of(LogDirectory directory, long timeoutMs) {
+  /**
+   * Returns the digest with the logs' topic ids. Both leave out logs that have never had a record.
+   */
+  public static StartDecision.Content contentOf(LogDirectory directory) {
+    Map<TopicPartition, Uuid> logs = new HashMap<>();
+    BiConsumer<TopicPartition, Path> readId =
+        (partition, log) ->
+            logs.put(
+                partition, requireNonNullElse(PartitionMetadataFile.readIfValid(log), Uuid.ZERO));
+    return new StartDecision.Content(digest(directory, Long.MAX_VALUE, readId), logs);
+  }
+
+  /** Returns the digest, which is empty after the timeout. */
+  public static String of(LogDirectory directory, long timeoutMs) {
+    return digest(directory, timeoutMs, (partition, log) -> {});
+  }
+
+  private static String digest(
+      LogDirectory directory, long timeoutMs, BiConsumer<TopicPartition, Path> onLog) {
     long startNanos = System.nanoTime();
     StringBuilder ends = new StringBuilder();
-    Map<TopicPartition, Uuid> logs = new HashMap<>();
     for (TopicPartition partition : directory.partitions()) {
       if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) > timeoutMs) {
-        return new StartDecision.Content("", logs);
+        return "";
       }
       Path log = directory.directoryOf(partition);
       String end = endOf(log);
       if (!end.isEmpty()) {
         ends.append(partition).append(' ').append(end).append('\n');
-        logs.put(partition, requireNonNullElse(PartitionMetadataFile.readIfValid(log), Uuid.ZERO));
+        onLog.accept(partition, log);
       }
     }
-    return new StartDecision.Content(
-        UUID.nameUUIDFromBytes(ends.toString().getBytes(UTF_8)).toString(), logs);
+    return UUID.nameUUIDFromBytes(ends.toString().getBytes(UTF_8)).toString();
   }
 
   /** Includes the last bytes, because other records reach the same offset after a truncation. */

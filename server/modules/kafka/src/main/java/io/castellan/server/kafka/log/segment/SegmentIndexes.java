@@ -170,7 +170,7 @@ public final class SegmentIndexes {
   }
 
   /** Fsyncs the offset and time indexes. Call after {@link #seal}. */
-  void fsync() {
+  public void fsync() {
     offsets.fsync();
     times.fsync();
   }
