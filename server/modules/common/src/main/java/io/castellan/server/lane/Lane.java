@@ -339,10 +339,28 @@ public final class Lane implements Executor, Watchdog.Worker, AutoCloseable {
    * @param delayMs the delay; 0 or less runs the task as soon as possible
    */
   public ScheduledTaskHandle schedule(long delayMs, Runnable task) {
+    return scheduleAt(deadlineAfter(delayMs), task);
+  }
+
+  /**
+   * Like {@link #schedule}, for the next run of a periodic task. The time is rounded down to a
+   * whole second, or to a period that divides one, so that such tasks wake an idle lane together.
+   */
+  public ScheduledTaskHandle scheduleTick(long periodMs, Runnable task) {
+    long deadline = deadlineAfter(periodMs);
+    if (periodMs > 0 && (periodMs % 1000 == 0 || 1000 % periodMs == 0)) {
+      deadline -= Math.floorMod(deadline, TimeUnit.MILLISECONDS.toNanos(Math.min(periodMs, 1000)));
+    }
+    return scheduleAt(deadline, task);
+  }
+
+  private long deadlineAfter(long delayMs) {
+    return clock.nanoTime()
+        + TimeUnit.MILLISECONDS.toNanos(Math.max(0, Math.min(delayMs, MAX_DELAY_MS)));
+  }
+
+  private ScheduledTaskHandle scheduleAt(long deadline, Runnable task) {
     assertOwner();
-    long deadline =
-        clock.nanoTime()
-            + TimeUnit.MILLISECONDS.toNanos(Math.max(0, Math.min(delayMs, MAX_DELAY_MS)));
     ScheduledTaskHandle timer = new ScheduledTaskHandle(deadline, timerSequence++, task);
     timers.add(timer);
     return timer;

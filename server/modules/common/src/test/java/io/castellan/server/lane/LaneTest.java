@@ -70,6 +70,25 @@ class LaneTest {
   }
 
   @Test
+  void ticksThatWereScheduledApartRunTogether() {
+    Lane lane = lane(8);
+    List<Long> ran = new ArrayList<>();
+    clock.advanceMs(1000 - Math.floorMod(clock.nanoTime() / 1_000_000, 1000));
+    long startMs = clock.monotonicMs();
+    for (int periodMs : new int[] {1000, 500, 200, 300}) {
+      clock.advanceMs(periodMs == 300 ? 0 : 290);
+      lane.scheduleTick(periodMs, () -> ran.add(clock.monotonicMs() - startMs));
+    }
+
+    for (int i = 0; i < 1000; i++) {
+      clock.advanceMs(1);
+      lane.runOnce();
+    }
+
+    assertEquals(List.of(1000L, 1000L, 1000L, 1170L), ran);
+  }
+
+  @Test
   void losesNoTasksFromConcurrentProducers() throws Exception {
     Lane lane = new Lane("test", 1_000_000, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();

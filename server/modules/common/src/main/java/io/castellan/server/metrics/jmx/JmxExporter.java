@@ -102,7 +102,7 @@ public final class JmxExporter implements AutoCloseable {
       return;
     }
     if (!MBeanRegistry.isJmxActive()) {
-      lane.schedule(SERVER_POLL_MS, this::poll);
+      lane.scheduleTick(SERVER_POLL_MS, this::poll);
       return;
     }
     if (lane.clock().monotonicMs() >= updateAllowedAtMs) {
@@ -117,7 +117,7 @@ public final class JmxExporter implements AutoCloseable {
       long nowNanos = lane.clock().nanoTime();
       exported.forEach(set -> set.tick(nowNanos));
     }
-    lane.schedule(UPDATE_INTERVAL_MS, this::poll);
+    lane.scheduleTick(UPDATE_INTERVAL_MS, this::poll);
   }
 
   private void update() {

@@ -105,7 +105,7 @@ final class Handover {
         ask(others, StateRoomReport::ask, pressure::onRoom);
       }
     }
-    lane.schedule(HandoverPlanner.TICK_MS, this::tick);
+    lane.scheduleTick(HandoverPlanner.TICK_MS, this::tick);
   }
 
   /**

@@ -186,7 +186,7 @@ final class IsrRejoinTracker {
   }
 
   private static void repeat(Lane lane, Runnable check) {
-    lane.schedule(
+    lane.scheduleTick(
         CHECK_INTERVAL_MS,
         () -> {
           check.run();

@@ -126,7 +126,7 @@ final class DiskSpaceMonitor {
 
   /** Keeps {@link #fault} current while nothing is appended. Call it on a lane that may block. */
   void watch(Lane lane) {
-    lane.schedule(
+    lane.scheduleTick(
         RETRY_MS,
         () -> {
           check(lane.clock().monotonicMs());

@@ -77,7 +77,7 @@ public final class LogDirStallDetector {
     if (stalled > 0) {
       stalledCheckListeners.forEach(Runnable::run);
     }
-    lane.schedule(Math.max(1, timeoutMs / CHECKS_PER_TIMEOUT), this::check);
+    lane.scheduleTick(Math.max(1, timeoutMs / CHECKS_PER_TIMEOUT), this::check);
   }
 
   private void check(LogDirStorage storage) {

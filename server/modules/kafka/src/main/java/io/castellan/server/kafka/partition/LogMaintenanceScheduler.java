@@ -160,7 +160,7 @@ public final class LogMaintenanceScheduler {
       // log.flush.scheduler.interval.ms.
       return;
     }
-    lane.schedule(
+    lane.scheduleTick(
         initialDelayMs,
         () -> {
           work.run();
@@ -174,6 +174,11 @@ public final class LogMaintenanceScheduler {
    */
   private List<StorageLane> responsiveLanes() {
     return logManager.storageLanes().stream().filter(owner -> !owner.isStalled()).toList();
+  }
+
+  /** Returns those of them that have active logs. The others are not woken. */
+  private List<StorageLane> activeLanes() {
+    return responsiveLanes().stream().filter(StorageLane::hasActiveLogs).toList();
   }
 
   private void forEachCheckpointWriter(Consumer<LogDirCheckpointWriter> work) {
@@ -239,7 +244,7 @@ public final class LogMaintenanceScheduler {
   }
 
   private void checkAppendedFiles(int maxFiles) {
-    for (StorageLane owner : responsiveLanes()) {
+    for (StorageLane owner : activeLanes()) {
       owner
           .lane()
           .executeOnLaneThread(
@@ -354,7 +359,7 @@ public final class LogMaintenanceScheduler {
 
   /** Fsyncs closed segments on the flush lanes, so that appends do not wait for it. */
   private void flushClosedSegments() {
-    for (StorageLane owner : responsiveLanes()) {
+    for (StorageLane owner : activeLanes()) {
       owner.lane().execute(() -> flushClosedSegments(owner));
     }
   }
@@ -376,7 +381,7 @@ public final class LogMaintenanceScheduler {
    * Saves, for each log, the position from which recovery resumes scanning after a process crash.
    */
   private void writeRecoveryMarks() {
-    for (StorageLane owner : responsiveLanes()) {
+    for (StorageLane owner : activeLanes()) {
       owner
           .lane()
           .execute(

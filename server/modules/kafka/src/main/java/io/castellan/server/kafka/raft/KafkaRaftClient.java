@@ -98,7 +98,7 @@ public final class KafkaRaftClient implements RaftClient {
             clock::wallClockMs);
     this.snapshotter = new Snapshotter(config, log, clock, this::submit);
     this.metrics = new RaftMetrics(clock);
-    this.status = readStatus();
+    this.status = QuorumStatus.of(node, log.state(), null);
   }
 
   /**
@@ -393,12 +393,8 @@ public final class KafkaRaftClient implements RaftClient {
 
   private void publish(long busyNanos) {
     QuorumStatus before = status;
-    status = readStatus();
+    status = QuorumStatus.of(node, log.state(), before);
     metrics.onStep(before, status, busyNanos);
-  }
-
-  private QuorumStatus readStatus() {
-    return QuorumStatus.of(node, log.state());
   }
 
   private void fail(RuntimeException cause) {

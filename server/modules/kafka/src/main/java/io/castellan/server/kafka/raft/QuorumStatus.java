@@ -25,7 +25,7 @@ record QuorumStatus(
     int observers,
     boolean voterChangePending) {
 
-  static QuorumStatus of(RaftNode node, LogState log) {
+  static QuorumStatus of(RaftNode node, LogState log, @Nullable QuorumStatus before) {
     return new QuorumStatus(
         node.stateName(),
         node.leader(),
@@ -36,7 +36,7 @@ record QuorumStatus(
         log.end(),
         node.voters(),
         log.membership().kraftVersion(),
-        node.addresses(),
+        before != null && before.voters.equals(node.voters()) ? before.addresses : node.addresses(),
         node.observerCount(),
         node.isVoterChangePending());
   }

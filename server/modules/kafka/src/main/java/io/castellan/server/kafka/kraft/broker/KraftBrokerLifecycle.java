@@ -430,7 +430,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
 
   private void watchQuorumLane(long intervalMs) {
     quorumLane.check();
-    lane.schedule(intervalMs, () -> watchQuorumLane(intervalMs));
+    lane.scheduleTick(intervalMs, () -> watchQuorumLane(intervalMs));
   }
 
   @Override

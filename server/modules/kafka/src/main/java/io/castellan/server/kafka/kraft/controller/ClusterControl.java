@@ -301,13 +301,20 @@ final class ClusterControl {
     }
   }
 
-  void expireSessions() {
+  /** Fences the silent brokers, and returns the milliseconds until another session can expire. */
+  long expireSessions() {
+    long nextMs = sessionTimeoutMs;
     for (int id : List.copyOf(sessions.keySet())) {
-      if (clock.monotonicMs() - requireNonNull(sessions.get(id)).lastContactMs > sessionTimeoutMs) {
+      long leftMs =
+          requireNonNull(sessions.get(id)).lastContactMs + sessionTimeoutMs - clock.monotonicMs();
+      if (leftMs < 0) {
         timeouts.increment();
         fence(id, "it has sent no heartbeat for broker.session.timeout.ms");
+      } else {
+        nextMs = Math.min(nextMs, leftMs);
       }
     }
+    return nextMs + 1;
   }
 
   void unregisterBroker(int id, Consumer<KafkaAdminApiError> done) {

@@ -55,8 +55,6 @@ import org.slf4j.LoggerFactory;
 public final class QuorumController implements ControllerAccess {
   private static final Logger log = LoggerFactory.getLogger(QuorumController.class);
 
-  private static final int SESSION_CHECK_MS = 250;
-
   private final KraftSettings settings;
   private final ControllerSettings controller;
   private final ElectionConfig elections;
@@ -151,8 +149,11 @@ public final class QuorumController implements ControllerAccess {
   public void onImage(MetadataImage image) {
     // While a long log is replayed, the state from the files has the newer ACLs and users.
     if (image.isInitialized() && (writer.isActive() || image.offset() >= committed.offset())) {
+      boolean changed = image.cluster() != committed.cluster();
       committed = image;
-      publish();
+      if (changed) {
+        publish();
+      }
     }
     writer.onCommitted(image);
   }
@@ -196,9 +197,7 @@ public final class QuorumController implements ControllerAccess {
     publish();
     cluster.activate();
     replication.checkAllPartitions();
-    // The check goes to the back of the lane's queue. If the lane itself was held up, the
-    // heartbeats that arrived meanwhile are counted before any session expires.
-    repeat(epoch, SESSION_CHECK_MS, () -> whenActive(cluster::expireSessions, () -> {}));
+    watchSessions(epoch);
     repeat(
         epoch,
         controller.autoRebalance() ? controller.imbalanceCheckMs() : 0,
@@ -213,6 +212,15 @@ public final class QuorumController implements ControllerAccess {
                 replication.stalledOperations(settings.nodeId()),
                 writer.latest().cluster().brokers().keySet(),
                 TimeUnit.NANOSECONDS.toMillis(lane.clock().nanoTime())));
+  }
+
+  /** Fences the brokers whose sessions have expired, and does so again when the next one may. */
+  private void watchSessions(int epoch) {
+    if (writer.epoch() == epoch) {
+      // The check goes to the back of the lane's queue. If the lane itself was held up, the
+      // heartbeats that arrived meanwhile are counted before any session expires.
+      lane.schedule(cluster.expireSessions(), () -> lane.execute(() -> watchSessions(epoch)));
+    }
   }
 
   private void repeat(int epoch, long intervalMs, Runnable task) {

@@ -236,7 +236,7 @@ final class RaftLeader {
       int intervalMs = node.config.announceMs();
       List<Voter> silent = replicas.silentVoters(intervalMs);
       // The first call must not be a whole interval late, or it would miss a FoundingGuard.
-      announceMs = node.nowMs + (silent.isEmpty() ? intervalMs / 4 + 1 : intervalMs);
+      announceMs = (silent.isEmpty() ? replicas.oldestContactMs() : node.nowMs) + intervalMs;
       for (Voter voter : silent) {
         node.send(
             voter,

@@ -137,6 +137,15 @@ final class ReplicaProgress {
         .toList();
   }
 
+  /** Returns the time since which every other voter has been heard from. */
+  long oldestContactMs() {
+    long oldestMs = node.nowMs;
+    for (Replica replica : voters.values()) {
+      oldestMs = Math.min(oldestMs, replica.contactMs);
+    }
+    return oldestMs;
+  }
+
   /** Returns the other voters, the one with the longest log first. */
   List<ReplicaKey> successors() {
     return voters.values().stream()

@@ -55,8 +55,9 @@ class ControllerTest {
     controller.clock.advanceMs(8_000);
     controller.heartbeat(1, false, List.of());
     controller.heartbeat(2, false, List.of());
+    assertEquals(1_001, controller.cluster.expireSessions(), "the time until the next check");
     controller.clock.advanceMs(1_001);
-    controller.cluster.expireSessions();
+    assertEquals(8_000, controller.cluster.expireSessions());
     controller.commit();
     assertState(controller, 1, List.of(1, 2), List.of());
     assertEquals(0, controller.partition("t").leaderEpoch());
