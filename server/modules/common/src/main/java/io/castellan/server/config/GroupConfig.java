@@ -7,6 +7,7 @@ import java.time.format.DateTimeParseException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Resolves and validates per-group config overrides against the bounds that the broker sets. */
@@ -39,6 +40,27 @@ public final class GroupConfig {
       }
     }
     return Settings.of(ConfigTable.group(), overrides, key -> inherited(key, broker));
+  }
+
+  /**
+   * Returns a group's overrides with each number moved into the broker's range for it. That range
+   * may have changed since the value was accepted, or differ from the controller's.
+   *
+   * @throws ConfigException like {@link #settings}
+   */
+  public static Map<String, String> withinBounds(Map<String, String> overrides, Settings broker) {
+    Settings group = settings(overrides, broker);
+    Map<String, String> bounded = new TreeMap<>(overrides);
+    for (String name : overrides.keySet()) {
+      if (GroupConfigBounds.appliesTo(ConfigTable.group().get(name))) {
+        GroupConfigBounds bounds = GroupConfigBounds.of(name, broker);
+        int value = group.getInt(name);
+        if (!bounds.contains(value)) {
+          bounded.put(name, Integer.toString(value < bounds.min() ? bounds.min() : bounds.max()));
+        }
+      }
+    }
+    return bounded;
   }
 
   /**

@@ -82,7 +82,14 @@ final class GroupConfigCache<R> {
 
   private R parse(String groupId, Map<String, String> source, Defaults<R> currentDefaults) {
     try {
-      return parser.apply(GroupConfig.settings(source, currentDefaults.source));
+      Map<String, String> bounded = GroupConfig.withinBounds(source, currentDefaults.source);
+      if (!bounded.equals(source)) {
+        log.warn(
+            "A group config is outside this broker's limits; using the nearest values group={} effective={}",
+            groupId,
+            bounded);
+      }
+      return parser.apply(GroupConfig.settings(bounded, currentDefaults.source));
     } catch (RuntimeException e) {
       log.warn(
           "Invalid group config; using the broker defaults group={} reason={}",

@@ -69,4 +69,12 @@ class GroupConfigCacheTest {
     set("g", Map.of("consumer.heartbeat.interval.ms", "often"));
     assertEquals(List.of(50_000, 5_000), cache.get("g"));
   }
+
+  @Test
+  void theBrokersLimitsApplyToValuesThatWereStoredEarlier() {
+    set(
+        "g",
+        Map.of("consumer.session.timeout.ms", "90000", "consumer.heartbeat.interval.ms", "100"));
+    assertEquals(List.of(60_000, 5_000), cache.get("g"));
+  }
 }
