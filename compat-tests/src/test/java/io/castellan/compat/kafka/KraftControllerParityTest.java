@@ -91,9 +91,6 @@ class KraftControllerParityTest {
         "$1org.apache.kafka.common.errors.PolicyViolationException:"
             + " Excessively large number of partitions per request.";
     return transcript
-        .replaceFirst(
-            "(too many partitions\n).*InvalidPartitionsException: The request creates more than.*",
-            refusal)
         .replaceFirst("(validate 10,001 partitions\n)done", refusal)
         .replaceFirst("(after unregistering broker 3\n[^?]*solo-0 .* ELR )\\[]", "$1[3]")
         .replaceFirst("(?m)(^.*\"group.version\",\"featureLevel\":1}}\n){1,2}", "$1$1");

@@ -171,6 +171,10 @@ public final class BrokerConfigLayers {
     return new BrokerConfigLayers(file, dynamicDefault, dynamicBroker, effective, isKafka4);
   }
 
+  boolean isKafka4() {
+    return kafka4;
+  }
+
   /** Returns whether a broker or topic key is described even if it is not set. */
   boolean lists(ConfigKey key) {
     return key.line().equals("3.9") || (kafka4 && Kafka4Keys.isAdded(key));

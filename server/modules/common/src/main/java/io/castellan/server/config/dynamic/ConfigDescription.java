@@ -129,7 +129,7 @@ public record ConfigDescription(
       ConfigKey key = layers.definition(Settings.withoutListener(name));
       List<Synonym> synonyms = synonyms(name, layers);
       if (key == null) {
-        all.add(describeUnlisted(name, synonyms));
+        all.add(describeUnlisted(name, synonyms, layers));
       } else {
         String text = effective.originals().getOrDefault(name, key.defaultText());
         boolean isDynamic =
@@ -157,7 +157,7 @@ public record ConfigDescription(
               .toList();
       all.add(
           key == null
-              ? describeUnlisted(name, synonyms)
+              ? describeUnlisted(name, synonyms, layers)
               : describe(key, displayValue(key, entry.getValue()), synonyms, key.isReadOnly())
                   .withName(name));
     }
@@ -183,7 +183,8 @@ public record ConfigDescription(
   }
 
   /** Describes a config key that is set but that the broker does not know. */
-  private static ConfigDescription describeUnlisted(String name, List<Synonym> synonyms) {
+  private static ConfigDescription describeUnlisted(
+      String name, List<Synonym> synonyms, BrokerConfigLayers layers) {
     if (name.startsWith(BalanceKeys.PREFIX)) {
       // Older releases of kafka-configs.sh refuse to alter a config that has a redacted value.
       return new ConfigDescription(
@@ -199,7 +200,7 @@ public record ConfigDescription(
     ConfigKey rate = ReplicationThrottleConfigKeys.find(name);
     return rate == null
         ? unknown(name, synonyms)
-        : describe(rate, synonyms.get(0).value(), synonyms, rate.isReadOnly());
+        : describe(rate, synonyms.get(0).value(), synonyms, !layers.isKafka4());
   }
 
   // Apache Kafka redacts the value of an unknown key, because it might be a plugin's password.

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The replication throttle rates (KIP-73, KIP-113) that {@code kafka-reassign-partitions.sh
  * --throttle} sets. These keys exist only in the dynamic config, not in server.properties. As in
- * Apache Kafka, they are described as read-only but can be set.
+ * Apache Kafka before 4, they may be described as read-only, but can be set.
  */
 public final class ReplicationThrottleConfigKeys {
   private static final Map<String, ConfigKey> KEYS =

@@ -22,14 +22,16 @@ public record KafkaAdminApiError(ErrorCode code, @Nullable String message) {
     }
   }
 
-  /**
-   * Returns the error for a failed ZooKeeper write, with a message if the code alone is unclear.
-   */
+  /** Returns the error for a failed metadata write, with a message if the code alone is unclear. */
   public static KafkaAdminApiError of(ErrorCode code) {
     return new KafkaAdminApiError(
         code,
-        code == ErrorCode.POLICY_VIOLATION
-            ? "The cluster has no room for this: the heap of the broker or of ZooKeeper is full (delete unused state, or raise -Xmx), a ZooKeeper quota is reached, or the data exceeds the maximum size of a ZooKeeper znode (jute.maxbuffer) or of a KRaft metadata batch (8 MiB)."
-            : null);
+        switch (code) {
+          case CLUSTER_AUTHORIZATION_FAILED ->
+              "The broker itself is not authorized to change this metadata. In ZooKeeper mode, check the ACLs of the znodes and the broker's login.";
+          case POLICY_VIOLATION ->
+              "The cluster has no room for this: the heap of the broker or of ZooKeeper is full (delete unused state, or raise -Xmx), a ZooKeeper quota is reached, or the data exceeds the maximum size of a ZooKeeper znode (jute.maxbuffer) or of a KRaft metadata batch (8 MiB).";
+          default -> null;
+        });
   }
 }

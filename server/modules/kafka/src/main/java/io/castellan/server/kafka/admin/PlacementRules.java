@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * can be created with its full replication factor during a restart.
  */
 public final class PlacementRules {
+  /** Why a KRaft controller refuses a placement whose brokers have gone since it was made. */
+  public static final String NO_ACTIVE_BROKER =
+      "All brokers of a new partition are fenced or in controlled shutdown.";
+
   private PlacementRules() {}
 
   /** Places replicas. A placement outlasts an outage, so a rack that is down gets its share. */

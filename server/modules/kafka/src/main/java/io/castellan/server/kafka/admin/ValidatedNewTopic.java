@@ -57,7 +57,8 @@ public record ValidatedNewTopic(
   }
 
   /**
-   * Validates a requested topic and assigns its replicas, with the checks in Apache Kafka's order.
+   * Validates a requested topic and assigns its replicas, with the checks in Apache Kafka's order,
+   * which depends on the mode.
    */
   public static ValidatedNewTopic validate(Spec spec, ClusterImage image, BrokerConfig config)
       throws InvalidAdminRequestException {
@@ -66,15 +67,35 @@ public record ValidatedNewTopic(
           ErrorCode.TOPIC_ALREADY_EXISTS, "Topic '" + spec.name + "' already exists.");
     }
     Map<String, String> topicConfig = topicConfig(spec);
+    if (image.isKraft()) {
+      TopicNames.validate(spec.name, image);
+      checkConfig(topicConfig, image, config);
+    }
     SortedMap<Integer, List<Integer>> replicas =
         spec.assignments.isEmpty()
             ? assignAutomatically(spec, image, config)
-            : new TreeMap<>(manualAssignment(spec));
-    TopicNames.validate(spec.name, image);
+            : new TreeMap<>(manualAssignment(spec, image.isKraft()));
+    if (!image.isKraft()) {
+      TopicNames.validate(spec.name, image);
+    }
     if (!spec.assignments.isEmpty()) {
       PlacementRules.check(image, replicas, replicas.values().iterator().next().size());
       checkAssignments(spec.assignments);
     }
+    if (!image.isKraft()) {
+      checkConfig(topicConfig, image, config);
+    }
+    // A KRaft controller converts the segment size itself: Apache Kafka 3's would refuse the
+    // result.
+    return new ValidatedNewTopic(
+        spec.name,
+        replicas,
+        StoredConfigs.stored(ConfigEntity.topic(spec.name), topicConfig, false));
+  }
+
+  private static void checkConfig(
+      Map<String, String> topicConfig, ClusterImage image, BrokerConfig config)
+      throws InvalidAdminRequestException {
     try {
       TopicConfigValidator.validate(topicConfig, config.settings());
     } catch (InvalidAdminRequestException e) {
@@ -88,12 +109,6 @@ public record ValidatedNewTopic(
                   problem -> {})
               .effective());
     }
-    // A KRaft controller converts the segment size itself: Apache Kafka 3's would refuse the
-    // result.
-    return new ValidatedNewTopic(
-        spec.name,
-        replicas,
-        StoredConfigs.stored(ConfigEntity.topic(spec.name), topicConfig, false));
   }
 
   /**
@@ -141,13 +156,17 @@ public record ValidatedNewTopic(
         random.nextInt(brokers));
   }
 
-  private static Map<Integer, List<Integer>> manualAssignment(Spec spec)
+  private static Map<Integer, List<Integer>> manualAssignment(Spec spec, boolean kraft)
       throws InvalidAdminRequestException {
     if (spec.partitions != DEFAULT || spec.replicationFactor != DEFAULT) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
-          "Both numPartitions or replicationFactor and replicasAssignments were set. Both cannot"
-              + " be used at the same time.");
+          kraft
+              ? "A manual partition assignment was specified, but %s was not set to -1."
+                  .formatted(
+                      spec.replicationFactor != DEFAULT ? "replication factor" : "numPartitions")
+              : "Both numPartitions or replicationFactor and replicasAssignments were set. Both cannot"
+                  + " be used at the same time.");
     }
     return spec.assignments;
   }

@@ -77,8 +77,8 @@ public interface ActiveController {
    */
   void reassign(TopicPartition partition, @Nullable List<Integer> target);
 
-  /** Returns whether the reassignment would change the partition's replication factor. */
-  boolean changesReplicationFactor(TopicPartition partition, List<Integer> target);
+  /** Returns how many replicas a partition has, or will have after its current reassignment. */
+  int replicationFactor(TopicPartition partition);
 
   /** Runs an action once none of these partitions has a write in flight. */
   void whenWritesComplete(List<TopicPartition> partitions, Runnable action);

@@ -7,11 +7,28 @@ import io.castellan.server.kafka.network.KafkaResourceLimits;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the {@link KafkaResourceLimits} on the changes that one request makes in ZooKeeper. Each
- * instance belongs to one request.
+ * Enforces the {@link KafkaResourceLimits} on the changes that one request makes in the metadata.
+ * Each instance belongs to one request.
  */
 public final class AdminWriteLimiter {
+  private static final String TOO_MANY_PARTITIONS =
+      "Excessively large number of partitions per request.";
+
+  private final boolean kraft;
   private long newPartitions;
+
+  /** Creates the limiter of a request for new partitions, whose errors depend on the mode. */
+  public AdminWriteLimiter(boolean kraft) {
+    this.kraft = kraft;
+  }
+
+  /** Like {@link #checkResources}, for new topics. */
+  public @Nullable KafkaAdminApiError checkTopics(int count) {
+    KafkaAdminApiError error = checkResources(count);
+    return error != null && kraft
+        ? new KafkaAdminApiError(error.code(), TOO_MANY_PARTITIONS)
+        : error;
+  }
 
   /**
    * Checks that an admin request does not change too many resources at once. Returns the error to
@@ -46,7 +63,9 @@ public final class AdminWriteLimiter {
     long sum = newPartitions + Math.max(0, count);
     String limitViolation = KafkaResourceLimits.get().checkNewPartitions(sum);
     if (limitViolation != null) {
-      throw new InvalidAdminRequestException(ErrorCode.INVALID_PARTITIONS, limitViolation);
+      throw kraft
+          ? new InvalidAdminRequestException(ErrorCode.POLICY_VIOLATION, TOO_MANY_PARTITIONS)
+          : new InvalidAdminRequestException(ErrorCode.INVALID_PARTITIONS, limitViolation);
     }
     newPartitions = sum;
   }

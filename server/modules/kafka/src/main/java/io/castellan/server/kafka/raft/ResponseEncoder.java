@@ -3,6 +3,7 @@ package io.castellan.server.kafka.raft;
 import static io.castellan.server.kafka.raft.MetadataLog.TOPIC;
 import static io.castellan.server.kafka.raft.MetadataLog.TOPIC_ID;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AddRaftVoter;
 import io.castellan.kafka.protocol.message.BeginQuorumEpoch;
@@ -152,11 +153,13 @@ final class ResponseEncoder {
             ? q
             : new RaftResponse.Quorum(0, List.of(), List.of(), VoterSet.EMPTY);
     boolean hasDirectories = context.version() >= 2;
+    // Without a message, a client shows its own text for the error.
+    String message = r.error() == ErrorCode.NONE ? "" : null;
     DescribeQuorum.Response.Partition partition =
         new DescribeQuorum.Response.Partition(
             0,
             r.error().code(),
-            null,
+            message,
             leaderId(r),
             epoch(r),
             quorum.highWatermark(),
@@ -177,7 +180,7 @@ final class ResponseEncoder {
             .toList();
     return new DescribeQuorum.Response(
         topError(r),
-        null,
+        message,
         topics(r, new DescribeQuorum.Response.Topic(TOPIC, List.of(partition))),
         hasDirectories ? nodes : List.of());
   }

@@ -163,14 +163,15 @@ public final class AlterPartitionReassignmentsHandler
       boolean allowReplicationFactorChange) {
     try {
       ReassignmentError rejection = controller.validateReassignment(partition, target);
-      return rejection == null
-              && !allowReplicationFactorChange
-              && target != null
-              && controller.changesReplicationFactor(partition, target)
-          ? new ReassignmentError(
+      if (rejection != null || allowReplicationFactorChange || target == null) {
+        return rejection;
+      }
+      int current = controller.replicationFactor(partition);
+      return current == target.size()
+          ? null
+          : new ReassignmentError(
               ErrorCode.INVALID_REPLICATION_FACTOR,
-              "The replication factor is changed from the partition's.")
-          : rejection;
+              "The replication factor is changed from " + current + " to " + target.size());
     } catch (RuntimeException | StackOverflowError e) {
       log.error("Rejected a reassignment that could not be validated partition={}", partition, e);
       return new ReassignmentError(ErrorCode.UNKNOWN_SERVER_ERROR, "See the controller's log.");

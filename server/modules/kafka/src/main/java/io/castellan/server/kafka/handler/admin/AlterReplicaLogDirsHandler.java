@@ -60,17 +60,13 @@ public final class AlterReplicaLogDirsHandler
       }
     }
     Map<String, List<AlterReplicaLogDirPartitionResult>> topics = new LinkedHashMap<>();
-    String limitViolation = KafkaResourceLimits.get().checkChanges(targets.size());
-    if (limitViolation != null) {
-      responder.reject(limitViolation);
-      return;
-    }
+    boolean fits = KafkaResourceLimits.get().checkChanges(targets.size()) == null;
+    ErrorCode refusal =
+        allowed ? ErrorCode.POLICY_VIOLATION : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
     targets.forEach(
         (partition, path) -> {
           ErrorCode error =
-              allowed
-                  ? move(partition.topic(), partition.partition(), path)
-                  : ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+              allowed && fits ? move(partition.topic(), partition.partition(), path) : refusal;
           topics
               .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
               .add(new AlterReplicaLogDirPartitionResult(partition.partition(), error.code()));

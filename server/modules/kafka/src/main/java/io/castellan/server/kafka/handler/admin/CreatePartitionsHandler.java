@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.message.CreatePartitions.Response.TopicResult
 import io.castellan.server.kafka.admin.CreatePartitionsValidator;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.admin.PlacementRules;
 import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -59,7 +60,7 @@ public final class CreatePartitionsHandler
     OrderedAsyncResultCollector<TopicResult> outcomes =
         new OrderedAsyncResultCollector<>(
             distinct.size(), results -> responder.send(new CreatePartitions.Response(0, results)));
-    AdminWriteLimiter limiter = new AdminWriteLimiter();
+    AdminWriteLimiter limiter = new AdminWriteLimiter(image.isKraft());
     int slot = 0;
     for (CreatePartitions.Request.Topic topic : distinct.values()) {
       int resultIndex = slot++;
@@ -71,7 +72,9 @@ public final class CreatePartitionsHandler
         done.accept(new KafkaAdminApiError(ErrorCode.NOT_CONTROLLER, null));
       } else if (occurrences.getOrDefault(topic.name(), 1) > 1) {
         done.accept(
-            new KafkaAdminApiError(ErrorCode.INVALID_REQUEST, "Duplicate topic in request."));
+            new KafkaAdminApiError(
+                ErrorCode.INVALID_REQUEST,
+                image.isKraft() ? "Duplicate topic name." : "Duplicate topic in request."));
       } else if (!context.authorizeTopic(KafkaAclOperation.ALTER, topic.name())) {
         done.accept(new KafkaAdminApiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
       } else {
@@ -135,8 +138,8 @@ public final class CreatePartitionsHandler
           "A partition reassignment is in progress for the topic '" + topic + "'.";
       case INVALID_PARTITIONS ->
           "The partitions of topic '" + topic + "' were changed concurrently.";
-      case POLICY_VIOLATION -> KafkaAdminApiError.of(error).message();
-      default -> "Failed to store the new partitions. Retry the request.";
+      case INVALID_REPLICA_ASSIGNMENT -> PlacementRules.NO_ACTIVE_BROKER;
+      default -> KafkaAdminApiError.of(error).message();
     };
   }
 }

@@ -11,6 +11,7 @@ import io.castellan.server.config.dynamic.ConfigDescription;
 import io.castellan.server.kafka.admin.CreatePartitionsValidator;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.admin.PlacementRules;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.handler.AdminWriteLimiter;
@@ -83,9 +84,9 @@ public final class CreateTopicsHandler
         distinct.add(topic);
       }
     }
-    KafkaAdminApiError limitError = AdminWriteLimiter.checkResources(distinct.size());
-    AdminWriteLimiter limiter = new AdminWriteLimiter();
     ClusterImage image = metadataCache.image();
+    AdminWriteLimiter limiter = new AdminWriteLimiter(image.isKraft());
+    KafkaAdminApiError limitError = limiter.checkTopics(distinct.size());
     OrderedAsyncResultCollector<CreatableTopicResult> outcomes =
         new OrderedAsyncResultCollector<>(
             distinct.size(), topics -> responder.send(new CreateTopics.Response(0, topics)));
@@ -129,7 +130,10 @@ public final class CreateTopicsHandler
     }
     if (occurrences > 1) {
       return new KafkaAdminApiError(
-          ErrorCode.INVALID_REQUEST, "Found multiple entries for this topic.");
+          ErrorCode.INVALID_REQUEST,
+          config.kraft() != null
+              ? "Duplicate topic name."
+              : "Found multiple entries for this topic.");
     }
     if (config.kraft() != null && topic.name().equals(TopicNames.CLUSTER_METADATA)) {
       return new KafkaAdminApiError(
@@ -155,12 +159,19 @@ public final class CreateTopicsHandler
         : topic.numPartitions();
   }
 
-  private static ValidatedNewTopic.Spec toTopicSpec(CreateTopics.Request.CreatableTopic topic) {
+  private ValidatedNewTopic.Spec toTopicSpec(CreateTopics.Request.CreatableTopic topic)
+      throws InvalidAdminRequestException {
     Map<Integer, List<Integer>> assignments = new HashMap<>();
-    topic
-        .assignments()
-        .forEach(
-            assignment -> assignments.put(assignment.partitionIndex(), assignment.brokerIds()));
+    for (var assignment : topic.assignments()) {
+      // In ZooKeeper mode the last one counts.
+      if (assignments.put(assignment.partitionIndex(), assignment.brokerIds()) != null
+          && config.kraft() != null) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+            "Found multiple manual partition assignments for partition "
+                + assignment.partitionIndex());
+      }
+    }
     Map<String, @Nullable String> settings = new HashMap<>();
     topic.configs().forEach(setting -> settings.put(setting.name(), setting.value()));
     return new ValidatedNewTopic.Spec(
@@ -188,12 +199,9 @@ public final class CreateTopicsHandler
         validated.replicas(),
         validated.config(),
         error -> {
-          if (error == ErrorCode.TOPIC_ALREADY_EXISTS) {
+          if (error != ErrorCode.NONE) {
             done.accept(
-                errorResult(
-                    name, new KafkaAdminApiError(error, "Topic '" + name + "' already exists.")));
-          } else if (error != ErrorCode.NONE) {
-            done.accept(errorResult(name, KafkaAdminApiError.of(error)));
+                errorResult(name, new KafkaAdminApiError(error, storeMessage(error, name))));
           } else {
             metadataCache.awaitImage(
                 current ->
@@ -212,6 +220,25 @@ public final class CreateTopicsHandler
                             ErrorCode.REQUEST_TIMED_OUT)));
           }
         });
+  }
+
+  /** Explains a refusal by the store, which knows more than the image that validated the topic. */
+  private @Nullable String storeMessage(ErrorCode error, String topic) {
+    return switch (error) {
+      case TOPIC_ALREADY_EXISTS ->
+          "Topic '"
+              + topic
+              + (topicStore.isMarkedForDeletion(topic)
+                  ? "' is marked for deletion."
+                  : "' already exists.");
+      case INVALID_TOPIC_EXCEPTION ->
+          "Topic '"
+              + topic
+              + "' collides with existing topic: "
+              + String.join(", ", metadataCache.image().collidingTopicNames(topic));
+      case INVALID_REPLICA_ASSIGNMENT -> PlacementRules.NO_ACTIVE_BROKER;
+      default -> KafkaAdminApiError.of(error).message();
+    };
   }
 
   private static Uuid id(ClusterImage image, String topic) {

@@ -15,6 +15,7 @@ import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafka.store.TopicStore;
 import java.util.ArrayList;
 import java.util.List;
@@ -121,13 +122,17 @@ public final class DeleteTopicsHandler
               requestedName,
               requested.topicId(),
               ErrorCode.INVALID_REQUEST,
-              "Topic name and topic ID can not both be specified."));
+              requestedName == null
+                  ? "Neither topic name nor id were specified."
+                  : image.isKraft()
+                      ? "You may not specify both topic name and topic id."
+                      : "Topic name and topic ID can not both be specified."));
       return;
     }
     TopicImage topic =
         requestedName == null ? image.topic(requested.topicId()) : image.topic(requestedName);
     String name = topic == null ? requestedName : topic.name();
-    if (name != null && !context.authorizeTopic(KafkaAclOperation.DELETE, name)) {
+    if (name != null && !isAuthorized(context, image, name)) {
       // Do not reveal the name of a topic requested by ID unless the client may describe it. As in
       // Apache Kafka, IDs are not secret.
       boolean revealName =
@@ -158,6 +163,14 @@ public final class DeleteTopicsHandler
       return;
     }
     requestDeletion(topic, timeoutMs, done);
+  }
+
+  /** A KRaft controller tells any client that may describe a topic that it does not exist. */
+  private static boolean isAuthorized(RequestContext context, ClusterImage image, String topic) {
+    return (image.isKraft()
+            && image.topic(topic) == null
+            && context.canDescribe(ResourceType.TOPIC, topic))
+        || context.authorizeTopic(KafkaAclOperation.DELETE, topic);
   }
 
   private void requestDeletion(

@@ -1,26 +1,25 @@
 package io.castellan.server.kafka.handler.admin;
 
-import static java.util.Objects.requireNonNull;
-
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.kafka.protocol.message.ElectLeaders.Response.PartitionResult;
 import io.castellan.kafka.protocol.message.ElectLeaders.Response.ReplicaElectionResult;
-import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.membership.ControllerAccess;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.ErrorResponses;
+import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.ResourceType;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,18 +46,11 @@ public final class ElectLeadersHandler
       ElectLeaders.Request request,
       KafkaRequestResponder<ElectLeaders.Response> responder) {
     if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
-      // Version 0 has errors only for partitions.
-      responder.send(
-          requireNonNull(
-              ErrorResponses.of(
-                  Codecs.interpreted().of(ElectLeaders.Response.class, context.version()),
-                  request,
-                  ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
-                  null)));
+      responder.send(refusal(context, request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
     if (request.electionType() < 0 || request.electionType() >= TYPES.length) {
-      responder.send(new ElectLeaders.Response(0, ErrorCode.INVALID_REQUEST.code(), List.of()));
+      responder.send(refusal(context, request, ErrorCode.INVALID_REQUEST));
       return;
     }
     ElectionType type = TYPES[request.electionType()];
@@ -66,11 +58,7 @@ public final class ElectLeadersHandler
     access.withController(
         controller -> {
           if (controller == null) {
-            Map<TopicPartition, ErrorCode> errors = new LinkedHashMap<>();
-            if (requested != null) {
-              requested.forEach(partition -> errors.put(partition, ErrorCode.NOT_CONTROLLER));
-            }
-            responder.send(response(type, errors));
+            responder.send(refusal(context, request, ErrorCode.NOT_CONTROLLER));
           } else {
             controller.electLeaders(
                 type,
@@ -79,7 +67,11 @@ public final class ElectLeadersHandler
                   if (requested == null) {
                     outcomes.values().removeIf(error -> error == ErrorCode.ELECTION_NOT_NEEDED);
                   }
-                  responder.send(response(type, outcomes));
+                  responder.send(
+                      response(
+                          ErrorCode.NONE,
+                          outcomes,
+                          (partition, error) -> message(type, partition, error)));
                 });
           }
         });
@@ -98,8 +90,36 @@ public final class ElectLeadersHandler
             .toList();
   }
 
-  private ElectLeaders.Response response(
-      ElectionType type, Map<TopicPartition, ErrorCode> outcomes) {
+  /** Fails the whole request. Version 0 has errors only for partitions. */
+  private ElectLeaders.Response refusal(
+      RequestContext context, ElectLeaders.Request request, ErrorCode error) {
+    Map<TopicPartition, ErrorCode> errors = new LinkedHashMap<>();
+    List<TopicPartition> requested = requestedPartitions(request);
+    if (requested != null) {
+      requested.forEach(partition -> errors.put(partition, error));
+    } else if (context.version() == 0) {
+      for (TopicImage topic : metadataCache.image().topics().values()) {
+        if (context.canDescribe(ResourceType.TOPIC, topic.name())) {
+          topic
+              .partitions()
+              .forEach(
+                  each -> errors.put(new TopicPartition(topic.name(), each.partition()), error));
+        }
+      }
+    }
+    // Apache Kafka in ZooKeeper mode reports NOT_CONTROLLER only for the partitions.
+    boolean partitionsOnly =
+        context.version() == 0
+            || (error == ErrorCode.NOT_CONTROLLER
+                && requested != null
+                && !metadataCache.image().isKraft());
+    return response(partitionsOnly ? ErrorCode.NONE : error, errors, (partition, same) -> null);
+  }
+
+  private static ElectLeaders.Response response(
+      ErrorCode overall,
+      Map<TopicPartition, ErrorCode> outcomes,
+      BiFunction<TopicPartition, ErrorCode, @Nullable String> messages) {
     Map<String, List<PartitionResult>> topics = new LinkedHashMap<>();
     outcomes.forEach(
         (partition, error) ->
@@ -107,10 +127,10 @@ public final class ElectLeadersHandler
                 .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
                 .add(
                     new PartitionResult(
-                        partition.partition(), error.code(), message(type, partition, error))));
+                        partition.partition(), error.code(), messages.apply(partition, error))));
     return new ElectLeaders.Response(
         0,
-        ErrorCode.NONE.code(),
+        overall.code(),
         topics.entrySet().stream()
             .map(topic -> new ReplicaElectionResult(topic.getKey(), topic.getValue()))
             .toList());

@@ -100,10 +100,7 @@ public final class UpdateFeaturesHandler
                   new UpdateFeatures.Response(
                       0,
                       error.code(),
-                      error == ErrorCode.NONE
-                          ? null
-                          : "Failed to write the finalized features to ZooKeeper. Retry the"
-                              + " request.",
+                      KafkaAdminApiError.of(error).message(),
                       error == ErrorCode.NONE ? results : List.of())));
     }
   }

@@ -279,7 +279,7 @@ final class AlterConfigsProcessor {
     return ConfigResourceTypes.layers(metadataCache, config);
   }
 
-  private static void checkDynamic(String broker, Collection<String> names)
+  private void checkDynamic(String broker, Collection<String> names)
       throws InvalidAdminRequestException {
     rejectMatching(
         names,
@@ -300,14 +300,16 @@ final class AlterConfigsProcessor {
     }
   }
 
-  private static void rejectMatching(
-      Collection<String> names, Predicate<String> filter, String reason)
+  private void rejectMatching(Collection<String> names, Predicate<String> filter, String reason)
       throws InvalidAdminRequestException {
     TreeSet<String> rejected = new TreeSet<>(names);
     rejected.removeIf(filter.negate());
     if (!rejected.isEmpty()) {
       throw new InvalidAdminRequestException(
-          ErrorCode.INVALID_REQUEST, reason + ": Set(" + String.join(", ", rejected) + ")");
+          ErrorCode.INVALID_REQUEST,
+          reason
+              + (config.kraft() != null ? ": [%s]" : ": Set(%s)")
+                  .formatted(String.join(", ", rejected)));
     }
   }
 

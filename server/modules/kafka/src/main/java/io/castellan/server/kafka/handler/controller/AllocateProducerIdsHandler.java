@@ -45,7 +45,10 @@ public final class AllocateProducerIdsHandler
                     block ->
                         responder.send(
                             block == null
-                                ? errorResponse(ErrorCode.UNKNOWN_SERVER_ERROR)
+                                ? errorResponse(
+                                    controller.isActive()
+                                        ? ErrorCode.UNKNOWN_SERVER_ERROR
+                                        : ErrorCode.NOT_CONTROLLER)
                                 : new AllocateProducerIds.Response(
                                     0, ErrorCode.NONE.code(), block.first(), (int) block.size())));
           }

@@ -423,8 +423,8 @@ final class ReplicationControl implements ActiveController {
   }
 
   @Override
-  public boolean changesReplicationFactor(TopicPartition id, List<Integer> target) {
-    return requireNonNull(find(id)).assignment().targetReplicas().size() != target.size();
+  public int replicationFactor(TopicPartition id) {
+    return requireNonNull(find(id)).assignment().targetReplicas().size();
   }
 
   @Override

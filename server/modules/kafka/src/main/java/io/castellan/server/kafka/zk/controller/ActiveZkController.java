@@ -166,8 +166,8 @@ public final class ActiveZkController implements ActiveController {
   }
 
   @Override
-  public boolean changesReplicationFactor(TopicPartition partition, List<Integer> target) {
-    return controller().replicaCount(partition) != target.size();
+  public int replicationFactor(TopicPartition partition) {
+    return controller().replicaCount(partition);
   }
 
   @Override
