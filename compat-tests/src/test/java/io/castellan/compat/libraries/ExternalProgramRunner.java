@@ -1,5 +1,8 @@
 package io.castellan.compat.libraries;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.net.URISyntaxException;
 import java.net.URL;
@@ -10,11 +13,14 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** Finds and runs the non-Java programs and libraries that are installed on this machine. */
 public final class ExternalProgramRunner {
   private static final long TIMEOUT_SECONDS = 60;
   private static final long BUILD_TIMEOUT_SECONDS = 600;
+  private static final String GO = "/usr/bin/go";
+  private static final String GOPATH = "/usr/share/gocode";
 
   private static String npmRoot = "";
 
@@ -57,27 +63,37 @@ public final class ExternalProgramRunner {
   }
 
   /**
-   * Builds a Go program from this package's resources, using the libraries from Debian's packages.
+   * Builds the Go program in this package's resources, using the libraries from Debian's packages.
    *
    * @param directory an empty directory for the build
-   * @return the path of the executable, or empty if Go or a library is missing
+   * @return the path of the executable
    */
-  static Optional<String> buildGo(String source, Path directory) throws Exception {
+  static String buildGo(Path directory) throws Exception {
+    ThirdParty.require(
+        Files.isExecutable(Path.of(GO))
+            && Stream.of("Shopify/sarama", "segmentio/kafka-go", "xdg-go/scram")
+                .allMatch(library -> Files.exists(Path.of(GOPATH, "src/github.com", library))),
+        "Go or its Kafka clients are not installed (docs/contributing.md names Debian's packages)");
     String program = directory.resolve("program").toString();
+    // Optimizing and debug information would cost more time than the program runs.
     ProgramResult built =
         run(
             BUILD_TIMEOUT_SECONDS,
             List.of(
                 "env",
+                "--chdir=" + script("go"),
                 "GO111MODULE=off",
-                "GOPATH=/usr/share/gocode",
+                "GOGC=400",
+                "GOPATH=" + GOPATH,
                 "GOCACHE=" + directory.resolve("cache"),
-                "go",
+                GO,
                 "build",
+                "-gcflags=github.com/...=-N -l -dwarf=false",
+                "-ldflags=-s -w",
                 "-o",
-                program,
-                script(source)));
-    return built.status() == 0 ? Optional.of(program) : Optional.empty();
+                program));
+    assertEquals(0, built.status(), built::output);
+    return program;
   }
 
   /** A program's exit status and output. The status is 127 if the program does not exist. */

@@ -6,17 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.RecordPrintingConsumer;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.KraftCluster;
+import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.CompatibilityMatrix;
-import io.castellan.testing.FullMatrix;
 import io.castellan.testing.ThirdParty;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -36,6 +38,7 @@ class NonJavaKafkaClientsTest {
   private static final TempServerDirectories WORKSPACE =
       new TempServerDirectories("kafka-libraries");
   private static SingleBrokerClusterProcesses servers;
+  private static String goProgram = "";
 
   @BeforeAll
   static void start() {
@@ -167,25 +170,63 @@ class NonJavaKafkaClientsTest {
    * of what the broker supports, so each configured version is tested.
    */
   @Test
-  @FullMatrix
   void saramaProducesAndConsumesAtEachConfiguredVersion() throws Exception {
-    String program =
-        ExternalProgramRunner.buildGo("sarama.go", WORKSPACE.directory("sarama")).orElse("");
-    ThirdParty.require(
-        !program.isEmpty(),
-        "Sarama for Go is not installed (Debian: golang-go, golang-github-shopify-sarama-dev)");
+
     for (String version : List.of("0.8.2.0", "0.9.0.0", "0.10.0.0", "0.10.2.0")) {
       String[] codecs =
           version.startsWith("0.10")
               ? new String[] {"none", "gzip", "snappy", "lz4"}
               : new String[] {"none", "gzip", "snappy"};
-      assertRoundTrip("sarama-" + version, "", List.of(program, version), codecs);
+      assertRoundTrip("sarama-" + version, "", go("sarama", version), codecs);
     }
     // Skip zstd: Sarama uses it with request versions that do not support it, which brokers reject.
     for (String version : List.of("0.11.0.0", "1.0.0", "2.1.0")) {
-      assertRoundTrip(
-          "sarama-" + version, List.of(program, version), "none", "gzip", "snappy", "lz4");
+      assertRoundTrip("sarama-" + version, go("sarama", version), "none", "gzip", "snappy", "lz4");
     }
+  }
+
+  @Test
+  void kafkaGoProducesAndResumesAtItsCommit() throws Exception {
+    assertRoundTrip("kafka-go", "", go("kafka-go"), "none", "gzip", "snappy", "lz4");
+  }
+
+  @Test
+  void saramaAndKafkaGoRebalanceInOneGroup() throws Exception {
+    assertSucceeds(go("rebalance", servers.bootstrap()));
+  }
+
+  @Test
+  void saramaAdministersAKraftNodeWithScramAndAcls() throws Exception {
+    try (KraftCluster cluster =
+        new KraftCluster(
+            WORKSPACE.directory("secured"),
+            KraftCluster.Voters.STATIC,
+            KraftCluster.LIGHTWEIGHT_CONFIG)) {
+      cluster.add(KraftCluster.Roles.COMBINED, 1);
+      List<String> command = go("sarama-admin", "127.0.0.1:" + cluster.addScramListener(1));
+      cluster.configure(
+          1,
+          "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+          "super.users=User:ANONYMOUS;User:admin");
+      cluster.format(
+          KraftServer.CASTELLAN,
+          "--add-scram=SCRAM-SHA-256=[name=admin,password=secret]",
+          "--add-scram=SCRAM-SHA-256=[name=app,password=secret]");
+      cluster.startAll(KraftServer.CASTELLAN);
+      assertSucceeds(command);
+    }
+  }
+
+  private static List<String> go(String... arguments) throws Exception {
+    if (goProgram.isEmpty()) {
+      goProgram = ExternalProgramRunner.buildGo(WORKSPACE.directory("go"));
+    }
+    return Stream.concat(Stream.of(goProgram), Stream.of(arguments)).toList();
+  }
+
+  private static void assertSucceeds(List<String> command) throws Exception {
+    ExternalProgramRunner.ProgramResult run = ExternalProgramRunner.run(command);
+    assertEquals(0, run.status(), run::output);
   }
 
   @Test

@@ -1,11 +1,9 @@
-// sarama: VERSION BOOTSTRAP TOPIC GROUP COUNT CODEC...; it asks for what a broker of VERSION has.
 package main
 
 import (
 	"context"
 	"fmt"
 	"log"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -21,29 +19,25 @@ var codecs = map[string]sarama.CompressionCodec{
 	"zstd":   sarama.CompressionZSTD,
 }
 
-func check(err error) {
-	if err != nil {
-		log.Fatal(err)
-	}
-}
-
-func main() {
-	version, err := sarama.ParseKafkaVersion(os.Args[1])
+// Sarama sends the requests that a broker of VERSION has.
+// Arguments: VERSION BOOTSTRAP TOPIC GROUP COUNT CODEC...
+func saramaRoundTrip(args []string) {
+	version, err := sarama.ParseKafkaVersion(args[0])
 	check(err)
-	brokers, topic, group := []string{os.Args[2]}, os.Args[3], os.Args[4]
-	count, err := strconv.Atoi(os.Args[5])
+	brokers, topic, group := []string{args[1]}, args[2], args[3]
+	count, err := strconv.Atoi(args[4])
 	check(err)
 	if version.IsAtLeast(sarama.V1_0_0_0) {
 		createTopic(brokers, topic, version)
 	}
-	for _, codec := range os.Args[6:] {
+	for _, codec := range args[5:] {
 		produce(brokers, topic, version, codec, count)
 	}
-	total := count * len(os.Args[6:])
+	total := count * len(args[5:])
 	if version.IsAtLeast(sarama.V0_10_2_0) {
 		consumeInGroup(brokers, topic, group, version, total)
 	} else {
-		consume(brokers, topic, version, total)
+		consume(brokers, topic, group, version, total)
 	}
 	checkCommitted(brokers, topic, group, version, int64(total))
 }
@@ -55,6 +49,9 @@ func config(version sarama.KafkaVersion) *sarama.Config {
 	config.Consumer.Offsets.Initial = sarama.OffsetOldest
 	config.Metadata.Retry.Max = 100 // a busy broker may take longer to create a topic than it waits by itself
 	config.Admin.Timeout = 30 * time.Second
+	config.Producer.RequiredAcks = sarama.WaitForAll
+	config.Producer.Return.Successes = true
+	config.Producer.Partitioner = sarama.NewManualPartitioner
 	return config
 }
 
@@ -85,9 +82,6 @@ func createTopic(brokers []string, topic string, version sarama.KafkaVersion) {
 func produce(brokers []string, topic string, version sarama.KafkaVersion, codec string, count int) {
 	config := config(version)
 	config.Producer.Compression = codecs[codec]
-	config.Producer.RequiredAcks = sarama.WaitForAll
-	config.Producer.Return.Successes = true
-	config.Producer.Partitioner = sarama.NewManualPartitioner
 	if version.IsAtLeast(sarama.V0_11_0_0) {
 		config.Producer.Idempotent = true
 		config.Net.MaxOpenRequests = 1
@@ -98,8 +92,8 @@ func produce(brokers []string, topic string, version sarama.KafkaVersion, codec 
 	for i := 0; i < count; i++ {
 		message := &sarama.ProducerMessage{
 			Topic: topic,
-			Key:   sarama.StringEncoder(fmt.Sprintf("%s key %d", codec, i)),
-			Value: sarama.StringEncoder(fmt.Sprintf("%s value %s%d", codec, strings.Repeat("x", 50), i)),
+			Key:   sarama.ByteEncoder(recordKey(codec, i)),
+			Value: sarama.ByteEncoder(recordValue(codec, i)),
 		}
 		if version.IsAtLeast(sarama.V0_11_0_0) {
 			message.Headers = []sarama.RecordHeader{{Key: []byte("from"), Value: []byte(topic)}}
@@ -157,12 +151,12 @@ func consumeInGroup(brokers []string, topic string, group string, version sarama
 }
 
 // As before there were groups: one partition, and offsets that are committed beside it.
-func consume(brokers []string, topic string, version sarama.KafkaVersion, total int) {
+func consume(brokers []string, topic string, group string, version sarama.KafkaVersion, total int) {
 	client, err := sarama.NewClient(brokers, config(version))
 	check(err)
 	consumer, err := sarama.NewConsumerFromClient(client)
 	check(err)
-	offsets, err := sarama.NewOffsetManagerFromClient(os.Args[4], client)
+	offsets, err := sarama.NewOffsetManagerFromClient(group, client)
 	check(err)
 	managed, err := offsets.ManagePartition(topic, 0)
 	check(err)
