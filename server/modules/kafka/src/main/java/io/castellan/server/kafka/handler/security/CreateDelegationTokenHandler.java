@@ -36,7 +36,9 @@ public final class CreateDelegationTokenHandler
     String type = request.ownerPrincipalType();
     String name = request.ownerPrincipalName();
     Principal owner =
-        type == null || type.isEmpty() || name == null ? requester : new Principal(type, name);
+        type == null || type.isEmpty() || name == null || name.isEmpty()
+            ? requester
+            : new Principal(type, name);
     List<Principal> renewers =
         request.renewers().stream()
             .map(renewer -> new Principal(renewer.principalType(), renewer.principalName()))

@@ -51,16 +51,17 @@ public final class DelegationTokenService {
    * Returns the error if the client may not make token requests, or NONE. The client must be
    * authenticated, and not by a token, so that a token cannot be used to extend itself.
    *
-   * @param requiresController whether the request modifies tokens, which only the controller may do
+   * @param modifies whether the request modifies tokens. In ZooKeeper mode any broker may, and
+   *     clients do not look for the controller.
    */
-  ErrorCode checkAccess(RequestContext context, boolean requiresController) {
+  ErrorCode checkAccess(RequestContext context, boolean modifies) {
     if (!context.hasOwnLogin()) {
       return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
     }
     if (hmacs == null) {
       return ErrorCode.DELEGATION_TOKEN_AUTH_DISABLED;
     }
-    return requiresController && !metadataCache.isController()
+    return modifies && metadataCache.image().isKraft() && !metadataCache.isController()
         ? ErrorCode.NOT_CONTROLLER
         : ErrorCode.NONE;
   }
@@ -98,7 +99,8 @@ public final class DelegationTokenService {
     long nowMs = clock.wallClockMs();
     long configuredMaxMs = settings.maxLifetimeMs();
     long maxMs =
-        nowMs + (maxLifetimeMs <= 0 ? configuredMaxMs : Math.min(maxLifetimeMs, configuredMaxMs));
+        after(
+            nowMs, maxLifetimeMs <= 0 ? configuredMaxMs : Math.min(maxLifetimeMs, configuredMaxMs));
     DelegationToken token =
         new DelegationToken(
                 UuidGenerator.next().toString(),
@@ -108,13 +110,14 @@ public final class DelegationTokenService {
                 nowMs,
                 maxMs,
                 maxMs)
-            .withExpiry(nowMs + settings.expiryTimeMs());
+            .withExpiry(after(nowMs, settings.expiryTimeMs()));
     store.put(token, true, error -> done.accept(error, token));
   }
 
-  /** Renews a token. A negative period means the configured default. */
+  /** Renews a token. A negative period, and in KRaft mode also 0, means the configured default. */
   void renew(Principal caller, byte[] secret, long periodMs, BiConsumer<ErrorCode, Long> done) {
-    long renewPeriodMs = periodMs < 0 ? settings.expiryTimeMs() : periodMs;
+    boolean isDefault = periodMs < 0 || (periodMs == 0 && metadataCache.image().isKraft());
+    long renewPeriodMs = isDefault ? settings.expiryTimeMs() : periodMs;
     updateToken(caller, secret, done, (token) -> extended(token, renewPeriodMs));
   }
 
@@ -124,8 +127,11 @@ public final class DelegationTokenService {
   }
 
   private DelegationToken extended(DelegationToken token, long periodMs) {
-    long nowMs = clock.wallClockMs();
-    return token.withExpiry(nowMs + Math.min(periodMs, Long.MAX_VALUE - nowMs));
+    return token.withExpiry(after(clock.wallClockMs(), periodMs));
+  }
+
+  private static long after(long nowMs, long periodMs) {
+    return nowMs + Math.min(periodMs, Long.MAX_VALUE - nowMs);
   }
 
   private void updateToken(
@@ -139,12 +145,12 @@ public final class DelegationTokenService {
       done.accept(ErrorCode.DELEGATION_TOKEN_NOT_FOUND, -1L);
     } else if (!token.isOwnerOrRenewer(caller)) {
       done.accept(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH, -1L);
-    } else if (token.isExpired(nowMs)) {
-      done.accept(ErrorCode.DELEGATION_TOKEN_EXPIRED, -1L);
     } else {
       DelegationToken changed = change.apply(token);
       if (changed == null) {
         store.remove(token.id(), error -> done.accept(error, nowMs));
+      } else if (token.isExpired(nowMs)) {
+        done.accept(ErrorCode.DELEGATION_TOKEN_EXPIRED, -1L);
       } else {
         store.put(changed, false, error -> done.accept(error, changed.expiryMs()));
       }

@@ -20,8 +20,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles DescribeDelegationToken: returns the tokens that the client owns or may renew, and other
- * tokens that it is authorized to describe. Versions 0 to 3.
+ * Handles DescribeDelegationToken: returns the tokens that the client owns, requested or may renew,
+ * and other tokens that it is authorized to describe. Versions 0 to 3.
  */
 public final class DescribeDelegationTokenHandler
     implements KafkaApiHandler<DescribeDelegationToken.Request, DescribeDelegationToken.Response> {
@@ -60,11 +60,13 @@ public final class DescribeDelegationTokenHandler
         owner -> principals.add(new Principal(owner.principalType(), owner.principalName())));
     return token ->
         principals.contains(token.owner())
+            || principals.contains(token.requester())
             || token.renewers().stream().anyMatch(principals::contains);
   }
 
   private static boolean isVisible(DelegationToken token, RequestContext context) {
     return token.isOwnerOrRenewer(context.principal())
+        || token.requester().equals(context.principal())
         || context.authorizeWithoutLogging(
             KafkaAclOperation.DESCRIBE, ResourceType.DELEGATION_TOKEN, token.id())
         || context.authorizeWithoutLogging(
