@@ -110,7 +110,19 @@ final class SingleBrokerTestCluster implements AutoCloseable {
         (lane, failure) -> laneFailure.set(failure));
   }
 
+  /** Starts a further broker, which the caller closes. ZooKeeper mode only. */
+  KafkaBroker startAnother(int id, Path directory, Map<String, String> config) throws Exception {
+    Map<String, String> own = new HashMap<>(config);
+    own.put("broker.id", String.valueOf(id));
+    own.put("log.dirs", directory.toString());
+    return start(own);
+  }
+
   private KafkaBroker start() throws Exception {
+    return start(extraConfig);
+  }
+
+  private KafkaBroker start(Map<String, String> overrides) throws Exception {
     Map<String, String> properties =
         new HashMap<>(
             Map.of(
@@ -125,7 +137,7 @@ final class SingleBrokerTestCluster implements AutoCloseable {
         KRAFT
             ? Map.of("process.roles", "broker", "node.id", "0")
             : Map.of("zookeeper.connect", zooKeeperConnect()));
-    properties.putAll(extraConfig);
+    properties.putAll(overrides);
     return KafkaBroker.start(
         KRAFT ? formatted(properties) : BrokerConfig.of(properties),
         KRAFT

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.quota.QuotaEntity;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The entity filter of one DescribeClientQuotas request. */
@@ -19,12 +20,10 @@ public final class ClientQuotaEntityFilter {
 
   private static final byte EXACT = 0;
   private static final byte DEFAULT = 1;
-
-  /** The filter value that matches every quota entity name. */
-  private static final String ANY = "";
+  private static final byte ANY = 2;
 
   private final boolean strict;
-  private final Map<String, String> components = new HashMap<>();
+  private final Map<String, Predicate<String>> components = new HashMap<>();
 
   /**
    * Creates an empty filter.
@@ -51,10 +50,20 @@ public final class ClientQuotaEntityFilter {
       throw new InvalidAdminRequestException(
           ErrorCode.UNSUPPORTED_VERSION, "Custom entity type '" + type + "' not supported");
     }
-    String match =
-        matchType == EXACT && name != null
-            ? name
-            : matchType == DEFAULT ? QuotaEntity.DEFAULT : ANY;
+    if (matchType == EXACT && name == null) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST,
+          "Request specified MATCH_TYPE_EXACT, but set match string to null.");
+    }
+    Predicate<String> match =
+        switch (matchType) {
+          case EXACT -> other -> other.equals(name);
+          case DEFAULT -> QuotaEntity.DEFAULT::equals;
+          case ANY -> other -> true;
+          default ->
+              throw new InvalidAdminRequestException(
+                  ErrorCode.INVALID_REQUEST, "Unknown match type " + matchType);
+        };
     if (components.put(type, match) != null) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
@@ -79,10 +88,10 @@ public final class ClientQuotaEntityFilter {
   }
 
   private boolean matches(String type, @Nullable String name) {
-    String match = components.get(type);
+    Predicate<String> match = components.get(type);
     if (match == null) {
       return name == null || !strict;
     }
-    return name != null && (match.equals(ANY) || match.equals(name));
+    return name != null && match.test(name);
   }
 }

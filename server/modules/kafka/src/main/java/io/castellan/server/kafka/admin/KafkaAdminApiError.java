@@ -31,6 +31,7 @@ public record KafkaAdminApiError(ErrorCode code, @Nullable String message) {
               "The broker itself is not authorized to change this metadata. In ZooKeeper mode, check the ACLs of the znodes and the broker's login.";
           case POLICY_VIOLATION ->
               "The cluster has no room for this: the heap of the broker or of ZooKeeper is full (delete unused state, or raise -Xmx), a ZooKeeper quota is reached, or the data exceeds the maximum size of a ZooKeeper znode (jute.maxbuffer) or of a KRaft metadata batch (8 MiB).";
+          case INVALID_REQUEST -> "The metadata store cannot hold a name or value in the request.";
           default -> null;
         });
   }

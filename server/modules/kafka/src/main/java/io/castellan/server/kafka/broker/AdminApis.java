@@ -109,7 +109,8 @@ public record AdminApis(
     registry.register(DescribeAcls.Request.class, new DescribeAclsHandler(acls::snapshot));
     registry.register(
         CreateAcls.Request.class, new CreateAclsHandler(acls, config.kraft() != null));
-    registry.register(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
+    registry.register(
+        DeleteAcls.Request.class, new DeleteAclsHandler(acls, config.kraft() != null));
     registry.register(
         DescribeClientQuotas.Request.class,
         new DescribeClientQuotasHandler(() -> ClientQuotaLoader.quotaSnapshot(cache.image())));

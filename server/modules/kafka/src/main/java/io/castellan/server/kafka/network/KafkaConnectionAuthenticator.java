@@ -2,6 +2,7 @@ package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.auth.SaslAuthenticationException;
 import io.castellan.server.auth.SaslFailureDescription;
 import io.castellan.server.auth.SaslServerExchange;
 import io.castellan.server.auth.SaslServerMechanism;
@@ -284,11 +285,11 @@ public final class KafkaConnectionAuthenticator {
   private void complete(SaslServerExchange completed, long sessionMs) throws SaslException {
     Principal principal = new Principal(Principal.USER, completed.authorizationId());
     if (reauthenticating && !principal.equals(identity.principal())) {
-      throw new SaslException(
-          "Cannot change principals during re-authentication from "
-              + identity.principal()
-              + ": "
-              + principal);
+      Principal previous = identity.principal();
+      String reason =
+          "Cannot change principals during re-authentication from %s.%s: %s.%s"
+              .formatted(previous.type(), previous.name(), principal.type(), principal.name());
+      throw new SaslAuthenticationException(reason, reason);
     }
     expiresMs = sessionMs == Long.MAX_VALUE ? Long.MAX_VALUE : clock.monotonicMs() + sessionMs;
     tokenAuthenticated = completed.isTokenAuthenticated();

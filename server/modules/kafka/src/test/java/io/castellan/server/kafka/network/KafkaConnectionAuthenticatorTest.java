@@ -3,10 +3,12 @@ package io.castellan.server.kafka.network;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.auth.SaslAuthenticationException;
 import io.castellan.server.auth.SaslServerExchange;
 import io.castellan.server.auth.SaslServerMechanism;
 import io.castellan.server.lane.Clock;
@@ -28,8 +30,11 @@ class KafkaConnectionAuthenticatorTest {
     @Override
     public SaslServerExchange newExchange() {
       return new SaslServerExchange() {
+        private String user = "";
+
         @Override
         public byte[] evaluateResponse(byte[] token) {
+          user = "u" + token.length;
           return new byte[0];
         }
 
@@ -40,7 +45,7 @@ class KafkaConnectionAuthenticatorTest {
 
         @Override
         public String authorizationId() {
-          return "anybody";
+          return user;
         }
 
         @Override
@@ -132,5 +137,17 @@ class KafkaConnectionAuthenticatorTest {
     assertFalse(authenticator.canHandshake());
     nowMs.addAndGet(Duration.ofDays(1000).toMillis());
     assertNull(authenticator.rejectionReason(ApiKey.METADATA));
+  }
+
+  @Test
+  void clientIsToldThatReauthenticationCannotChangeItsPrincipal() throws Exception {
+    KafkaConnectionAuthenticator authenticator = newAuthenticator(1000, Map.of());
+    authenticate(authenticator);
+    authenticator.selectMechanism("CREDULOUS", false);
+    assertEquals(
+        "Cannot change principals during re-authentication from User.u1: User.u2",
+        assertThrows(
+                SaslAuthenticationException.class, () -> authenticator.evaluateToken(new byte[2]))
+            .clientMessage());
   }
 }

@@ -65,8 +65,7 @@ public final class AlterUserScramCredentialsHandler
     for (int i = 0; i < users.size(); i++) {
       int slot = i;
       String user = users.get(i);
-      Consumer<KafkaAdminApiError> done =
-          error -> outcomes.set(slot, new Result(user, error.code().code(), error.message()));
+      Consumer<KafkaAdminApiError> done = error -> outcomes.set(slot, result(user, error));
       if (!metadataCache.isController()) {
         done.accept(new KafkaAdminApiError(ErrorCode.NOT_CONTROLLER, null));
       } else if (!context.authorizeCluster(KafkaAclOperation.ALTER)) {
@@ -81,6 +80,15 @@ public final class AlterUserScramCredentialsHandler
         }
       }
     }
+  }
+
+  private static Result result(String user, KafkaAdminApiError error) {
+    return new Result(
+        user,
+        error.code().code(),
+        error.code() == ErrorCode.UNSUPPORTED_VERSION
+            ? "The current metadata.version does not support SCRAM"
+            : error.message());
   }
 
   /** Splits an AlterUserScramCredentials request into one request per user name. */
@@ -118,6 +126,10 @@ public final class AlterUserScramCredentialsHandler
         throw new InvalidAdminRequestException(
             ErrorCode.UNACCEPTABLE_CREDENTIAL,
             upsertion.iterations() < MIN_ITERATIONS ? "Too few iterations" : "Too many iterations");
+      }
+      if (upsertion.saltedPassword().size() == 0) {
+        throw new InvalidAdminRequestException(
+            ErrorCode.UNACCEPTABLE_CREDENTIAL, "The salted password must not be empty");
       }
       ScramCredential credential =
           isStored

@@ -107,7 +107,7 @@ public final class CreateAclsHandler
                             outcomes.set(
                                 slot,
                                 new AclCreationResult(
-                                    error.code(), KafkaAdminApiError.of(error).message())))));
+                                    error.code(), KafkaAclErrorMessages.of(error))))));
   }
 
   private static ResourcePattern toResourcePattern(AclCreation creation)

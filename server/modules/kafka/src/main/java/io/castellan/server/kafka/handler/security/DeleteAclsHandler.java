@@ -18,10 +18,10 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.kafka.store.AclStore;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * Handles DeleteAcls: deletes the ACLs that match the filters and returns them. Any broker can
@@ -31,15 +31,23 @@ import java.util.Map;
  */
 public final class DeleteAclsHandler
     implements KafkaApiHandler<DeleteAcls.Request, DeleteAcls.Response> {
+  /** Bounds what overlapping filters add to a response. Beyond it, only the first lists an ACL. */
+  private static final int MAX_REPEATED_BYTES = 1 << 20;
+
+  private static final int ACL_OVERHEAD_BYTES = 16;
+
   private final AclStore store;
+  private final boolean kraft;
 
   /** An ACL filter and its position in the DeleteAcls request. */
   private record IndexedFilter(int index, AclFilter filter) {}
 
-  /** A deleted ACL and the index of the first filter that matches it. */
-  private record DeletedAcl(int index, MatchingAcl acl) {}
+  /** The update of one resource: its matching entries, each with the first filter that matches. */
+  private record Deletion(
+      ResourcePattern pattern, Map<KafkaAclEntry, Integer> entries, ErrorCode error) {}
 
-  public DeleteAclsHandler(AclStore store) {
+  public DeleteAclsHandler(AclStore store, boolean kraft) {
+    this.kraft = kraft;
     this.store = store;
   }
 
@@ -76,7 +84,18 @@ public final class DeleteAclsHandler
       }
     }
     CpuHeavyRequestExecutor.run(
-        accepted.size(), context, responder, () -> delete(accepted, outcomes));
+        accepted.size(),
+        context,
+        responder,
+        () ->
+            delete(
+                accepted,
+                all ->
+                    CpuHeavyRequestExecutor.run(
+                        accepted.size(),
+                        context,
+                        responder,
+                        () -> report(accepted, all, outcomes))));
   }
 
   private static AclFilter filter(Filter filter) {
@@ -91,15 +110,14 @@ public final class DeleteAclsHandler
   }
 
   /** Deletes the matching ACLs. Each resource is updated once, however many filters match it. */
-  private void delete(
-      List<IndexedFilter> filters, OrderedAsyncResultCollector<FilterResult> results) {
+  private void delete(List<IndexedFilter> filters, Consumer<List<Deletion>> done) {
     List<ResourcePattern> patterns =
         store.snapshot().acls().keySet().stream()
             .filter(
                 pattern -> filters.stream().anyMatch(indexed -> indexed.filter.matches(pattern)))
             .toList();
-    OrderedAsyncResultCollector<List<DeletedAcl>> outcomes =
-        new OrderedAsyncResultCollector<>(patterns.size(), all -> report(filters, all, results));
+    OrderedAsyncResultCollector<Deletion> outcomes =
+        new OrderedAsyncResultCollector<>(patterns.size(), done);
     for (int i = 0; i < patterns.size(); i++) {
       int resultIndex = i;
       ResourcePattern pattern = patterns.get(i);
@@ -119,47 +137,59 @@ public final class DeleteAclsHandler
             list.removeAll(deleted.keySet());
             return list;
           },
-          error -> outcomes.set(resultIndex, toDeletedAcls(pattern, deleted, error)));
+          error -> outcomes.set(resultIndex, new Deletion(pattern, deleted, error)));
     }
   }
 
-  private static void report(
+  /**
+   * As in Apache Kafka, every matching filter lists an ACL in KRaft mode, and otherwise the first.
+   */
+  private void report(
       List<IndexedFilter> filters,
-      List<List<DeletedAcl>> deleted,
+      List<Deletion> deletions,
       OrderedAsyncResultCollector<FilterResult> results) {
-    Map<Integer, List<MatchingAcl>> byFilter = new HashMap<>();
-    deleted.stream()
-        .flatMap(List::stream)
-        .forEach(
-            entry ->
-                byFilter.computeIfAbsent(entry.index, absent -> new ArrayList<>()).add(entry.acl));
+    int repeatableBytes = kraft ? MAX_REPEATED_BYTES : 0;
     for (IndexedFilter indexed : filters) {
+      ErrorCode error = ErrorCode.NONE;
+      List<MatchingAcl> matching = new ArrayList<>();
+      for (Deletion deletion : deletions) {
+        if (!indexed.filter.matches(deletion.pattern)) {
+          continue;
+        }
+        if (deletion.entries.isEmpty() && deletion.error != ErrorCode.NONE) {
+          // The resource could not be read, so there is no ACL to carry the error.
+          error = deletion.error;
+        }
+        for (var deleted : deletion.entries.entrySet()) {
+          KafkaAclEntry entry = deleted.getKey();
+          if (deleted.getValue() == indexed.index) {
+            matching.add(describe(deletion, entry));
+          } else if (repeatableBytes > 0 && indexed.filter.matches(entry)) {
+            matching.add(describe(deletion, entry));
+            repeatableBytes -=
+                ACL_OVERHEAD_BYTES
+                    + deletion.pattern.name().length()
+                    + entry.principal().length()
+                    + entry.host().length();
+          }
+        }
+      }
       results.set(
-          indexed.index,
-          new FilterResult(
-              ErrorCode.NONE.code(), null, byFilter.getOrDefault(indexed.index, List.of())));
+          indexed.index, new FilterResult(error.code(), KafkaAclErrorMessages.of(error), matching));
     }
   }
 
-  private static List<DeletedAcl> toDeletedAcls(
-      ResourcePattern pattern, Map<KafkaAclEntry, Integer> filterIndexByEntry, ErrorCode error) {
-    List<DeletedAcl> matching = new ArrayList<>();
-    filterIndexByEntry.forEach(
-        (aclEntry, index) ->
-            matching.add(
-                new DeletedAcl(
-                    index,
-                    new MatchingAcl(
-                        error.code(),
-                        null,
-                        pattern.type().code(),
-                        pattern.name(),
-                        pattern.patternCode(),
-                        aclEntry.principal(),
-                        aclEntry.host(),
-                        aclEntry.operation().code(),
-                        aclEntry.permissionCode()))));
-    return matching;
+  private static MatchingAcl describe(Deletion deletion, KafkaAclEntry entry) {
+    return new MatchingAcl(
+        deletion.error.code(),
+        KafkaAclErrorMessages.of(deletion.error),
+        deletion.pattern.type().code(),
+        deletion.pattern.name(),
+        deletion.pattern.patternCode(),
+        entry.principal(),
+        entry.host(),
+        entry.operation().code(),
+        entry.permissionCode());
   }
 
   private static FilterResult errorResult(ErrorCode error, String message) {

@@ -46,7 +46,7 @@ public final class DescribeAclsHandler
           errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
     } else if (!context.authorizer().isConfigured()) {
       responder.send(
-          errorResponse(ErrorCode.SECURITY_DISABLED, KafkaAclErrorMessages.NO_AUTHORIZER));
+          errorResponse(ErrorCode.SECURITY_DISABLED, "No Authorizer is configured on the broker"));
     } else if (!filter.isValid()) {
       responder.send(
           errorResponse(ErrorCode.INVALID_REQUEST, "The ACL filter contains unknown elements."));

@@ -55,9 +55,9 @@ public final class DescribeUserScramCredentialsHandler
         names.add(LegacyScramCredentials.USER);
       }
       for (String user : names) {
-        List<CredentialInfo> found = credentials(user, users);
-        if (!found.isEmpty()) {
-          results.add(new Result(user, ErrorCode.NONE.code(), null, found));
+        Result result = result(user, users);
+        if (result.errorCode() != ErrorCode.RESOURCE_NOT_FOUND.code()) {
+          results.add(result);
         }
       }
     } else {
@@ -71,14 +71,23 @@ public final class DescribeUserScramCredentialsHandler
                     ErrorCode.DUPLICATE_RESOURCE,
                     "Cannot describe SCRAM credentials for the same user twice in a single request:"
                         + " ")
-                : result(user, credentials(user, users)));
+                : result(user, users));
       }
     }
     responder.send(
         new DescribeUserScramCredentials.Response(0, ErrorCode.NONE.code(), null, results));
   }
 
-  private static Result result(String user, List<CredentialInfo> found) {
+  private static Result result(String user, Map<String, Map<String, String>> users) {
+    List<CredentialInfo> found;
+    try {
+      found = credentials(user, users);
+    } catch (IllegalArgumentException e) {
+      return errorResult(
+          user,
+          ErrorCode.UNACCEPTABLE_CREDENTIAL,
+          "The stored credential is malformed. Set the password again for the user ");
+    }
     return found.isEmpty()
         ? errorResult(
             user,

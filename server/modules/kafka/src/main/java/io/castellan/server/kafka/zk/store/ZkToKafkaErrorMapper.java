@@ -11,7 +11,9 @@ public final class ZkToKafkaErrorMapper {
   public static ErrorCode toErrorCode(KeeperError result) {
     return switch (result) {
       case OK -> ErrorCode.NONE;
-      case NO_AUTH -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+      case NO_AUTH, INVALID_ACL -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+      // A name in the request is not a valid name for a znode.
+      case BAD_ARGUMENTS -> ErrorCode.INVALID_REQUEST;
       // The data exceeds the znode size limit, or ZooKeeper has no room. POLICY_VIOLATION is
       // returned
       // because clients do not retry it.
