@@ -3,6 +3,9 @@ package io.castellan.server.kafka.share.partition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The in-flight records of a share partition, from the share-partition start offset (SPSO) to the
@@ -11,6 +14,10 @@ import java.util.List;
  */
 final class InFlightRecords {
   private final OffsetRangeMap<InFlightState> states = new OffsetRangeMap<>();
+
+  /** The batches by last offset. Offsets that were never delivered may be in none. */
+  private final TreeMap<Long, InFlightBatch> batches = new TreeMap<>();
+
   private long start;
   private long end;
 
@@ -26,7 +33,7 @@ final class InFlightRecords {
     this.end = start;
     for (SharePartitionStateBatch batch : storedBatches) {
       if (batch.lastOffset() >= start) {
-        extendTo(batch.lastOffset());
+        add(new InFlightBatch(batch.firstOffset(), batch.lastOffset()));
         states.set(
             Math.max(batch.firstOffset(), start),
             batch.lastOffset(),
@@ -78,6 +85,36 @@ final class InFlightRecords {
     return count;
   }
 
+  /** Returns the batch that contains the offset, or else the next one, or null. */
+  @Nullable InFlightBatch batchFrom(long offset) {
+    Map.Entry<Long, InFlightBatch> entry = batches.ceilingEntry(offset);
+    return entry == null ? null : entry.getValue();
+  }
+
+  /** Adds a batch, whose new offsets become available. */
+  void add(InFlightBatch batch) {
+    batches.put(batch.last(), batch);
+    extendTo(batch.last());
+  }
+
+  /**
+   * Returns the offset after the next {@code count} available records and the rest of their batch.
+   */
+  long offsetAfter(long count) {
+    long missing = count;
+    for (OffsetRangeMap.Range<InFlightState> range : states.all()) {
+      if (range.value().isAvailable()) {
+        if (missing <= range.size()) {
+          long last = range.first() + missing - 1;
+          InFlightBatch batch = batchFrom(last);
+          return (batch != null && batch.first() <= last ? batch.last() : last) + 1;
+        }
+        missing -= range.size();
+      }
+    }
+    return end + missing;
+  }
+
   /**
    * Advances the share-partition end offset so that the in-flight range includes the given offset.
    */
@@ -119,7 +156,7 @@ final class InFlightRecords {
    * are complete and are ignored.
    */
   void update(long first, long last, StateUpdate change) {
-    if (last < start) {
+    if (last < Math.max(first, start)) {
       return;
     }
     extendTo(last);
@@ -139,6 +176,7 @@ final class InFlightRecords {
       start = first.last() + 1;
       states.removeBelow(start);
     }
+    batches.headMap(start).clear();
   }
 
   private static boolean isComplete(InFlightState inFlight) {

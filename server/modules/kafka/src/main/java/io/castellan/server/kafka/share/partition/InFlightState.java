@@ -23,10 +23,7 @@ record InFlightState(
   /** The state of a record that was never delivered. */
   static final InFlightState UNDELIVERED = of(RecordState.AVAILABLE, (short) 0);
 
-  /**
-   * The state of an offset with nothing to deliver, such as a compacted record or a transaction
-   * marker.
-   */
+  /** The state of an offset with nothing to deliver, such as a compacted or aborted record. */
   static final InFlightState SKIPPED = of(RecordState.ARCHIVED, (short) 0);
 
   static InFlightState of(RecordState state, short deliveryCount) {

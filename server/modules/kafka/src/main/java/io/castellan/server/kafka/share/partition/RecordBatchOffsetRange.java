@@ -5,7 +5,7 @@ package io.castellan.server.kafka.share.partition;
  *
  * @param firstOffset inclusive
  * @param lastOffset inclusive
- * @param skipped whether the batch must not be delivered, because it is a control batch or belongs
- *     to an aborted transaction
+ * @param skipped whether the batch must not be delivered, because it belongs to an aborted
+ *     transaction
  */
 public record RecordBatchOffsetRange(long firstOffset, long lastOffset, boolean skipped) {}

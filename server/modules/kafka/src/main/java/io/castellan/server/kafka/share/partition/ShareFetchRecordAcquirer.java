@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.share.partition;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -7,18 +8,29 @@ import java.util.List;
  * Acquires the available records among the fetched batches for one member, within the limits of the
  * request and the group. Each instance is used once.
  *
- * <p>A record that is redelivered often may be a poison record that makes the consumer fail its
- * whole batch. Once the delivery count reaches half the delivery limit, each attempt therefore
- * delivers fewer records at a time. The last attempt delivers a single record, as in Apache Kafka.
+ * <p>Records are redelivered by {@link InFlightBatch}, as in Apache Kafka. A record that has had
+ * half of its deliveries, and at least two, is <em>throttled</em>, because it may be a poison
+ * record that makes the consumer fail all that came with it. Invariants:
+ *
+ * <ul>
+ *   <li>Records are acquired in offset order, and no available one is passed over.
+ *   <li>Only throttling, a strict record limit or the end of the read divides a batch.
+ *   <li>A throttled record shares a fetch only with records of its own batch: at most half of the
+ *       batch's original size, and half as many on each later delivery. Its last delivery is alone.
+ * </ul>
  */
 final class ShareFetchRecordAcquirer {
   private final InFlightRecords window;
   private final ShareFetchAcquireParams request;
   private final SharePartitionConfig config;
   private final long lockDeadlineMs;
+  private final int throttleThreshold;
+
+  /** The log batches that end at or after the next offset to examine. */
+  private final ArrayDeque<RecordBatchOffsetRange> fetched = new ArrayDeque<>();
+
   private final List<AcquiredRecords> acquired = new ArrayList<>();
-  private long remaining;
-  private boolean finished;
+  private long acquiredCount;
 
   ShareFetchRecordAcquirer(
       InFlightRecords window,
@@ -29,7 +41,7 @@ final class ShareFetchRecordAcquirer {
     this.request = request;
     this.config = config;
     this.lockDeadlineMs = nowMs + config.lockDurationMs();
-    this.remaining = request.maxRecords();
+    this.throttleThreshold = Math.max(2, (config.deliveryLimit() + 1) / 2);
   }
 
   /**
@@ -39,92 +51,112 @@ final class ShareFetchRecordAcquirer {
    * @param batches the batches read from that offset, in order
    */
   List<AcquiredRecords> acquire(long fetchOffset, List<RecordBatchOffsetRange> batches) {
+    fetched.addAll(batches);
     long next = Math.max(fetchOffset, window.start());
-    for (RecordBatchOffsetRange batch : batches) {
-      boolean full = next >= window.end() && window.size() >= config.maxLocks();
-      if (finished || remaining <= 0 || full) {
-        break;
-      }
-      if (batch.lastOffset() < next) {
-        continue;
-      }
-      // offsets between batches were removed by compaction
-      window.skip(next, batch.firstOffset() - 1);
-      long first = Math.max(batch.firstOffset(), next);
-      if (batch.skipped()) {
-        window.skip(first, batch.lastOffset());
+    while (!fetched.isEmpty()
+        && acquiredCount < request.maxRecords()
+        && (next < window.end() || window.size() < config.maxLocks())) {
+      RecordBatchOffsetRange head = fetched.getFirst();
+      if (head.lastOffset() < next) {
+        fetched.removeFirst();
+      } else if (head.firstOffset() > next) {
+        // A gap that compaction left may be far longer than the limit on in-flight records.
+        window.skip(next, head.firstOffset() - 1);
+        next = head.firstOffset();
       } else {
-        acquireRange(first, batch.lastOffset());
+        InFlightBatch batch = batchAt(next);
+        long last = Math.min(batch.last(), fetched.getLast().lastOffset());
+        skipUndeliverable(next, last);
+        if (!acquireFrom(batch, next, last)) {
+          break;
+        }
+        next = last + 1;
       }
-      next = batch.lastOffset() + 1;
     }
     window.advance();
     return acquired;
   }
 
-  private void acquireRange(long first, long last) {
-    for (OffsetRangeMap.Range<InFlightState> range : window.between(first, last)) {
-      if (finished || (request.strictRecordLimit() && remaining <= 0)) {
-        return;
+  /** Returns the in-flight batch that contains the offset, which starts a new one if necessary. */
+  private InFlightBatch batchAt(long offset) {
+    InFlightBatch known = window.batchFrom(offset);
+    if (known != null && known.first() <= offset) {
+      return known;
+    }
+    long wanted = request.maxRecords() - acquiredCount;
+    long softEnd = Math.max(window.end(), window.start() + config.maxLocks());
+    long hardEnd = softEnd;
+    if (!request.strictRecordLimit()) {
+      wanted = Math.min(wanted, request.batchSize());
+      // A whole log batch may exceed share.partition.max.record.locks, up to twice that limit.
+      hardEnd = Math.max(softEnd, window.start() + 2L * config.maxLocks());
+    }
+    long last = roundUpToLogBatch(Math.min(offset + wanted, softEnd) - 1);
+    InFlightBatch batch =
+        new InFlightBatch(offset, Math.min(last, (known == null ? hardEnd : known.first()) - 1));
+    window.add(batch);
+    return batch;
+  }
+
+  private long roundUpToLogBatch(long offset) {
+    for (RecordBatchOffsetRange batch : fetched) {
+      if (batch.lastOffset() >= offset) {
+        return batch.firstOffset() <= offset ? batch.lastOffset() : offset;
       }
-      if (range.value().isAvailable()) {
-        acquireRange(range);
+    }
+    return fetched.getLast().lastOffset();
+  }
+
+  /** Archives the offsets of aborted transactions, and those between log batches. */
+  private void skipUndeliverable(long first, long last) {
+    long next = first;
+    for (RecordBatchOffsetRange batch : fetched) {
+      if (batch.firstOffset() > last) {
+        break;
+      }
+      if (!batch.skipped()) {
+        window.skip(next, batch.firstOffset() - 1);
+        next = batch.lastOffset() + 1;
       }
     }
+    window.skip(next, last);
   }
 
-  private void acquireRange(OffsetRangeMap.Range<InFlightState> range) {
-    long size = request.strictRecordLimit() ? Math.min(range.size(), remaining) : range.size();
-    if (range.first() >= window.end()) {
-      long freeSlots = config.maxLocks() - window.size();
-      // The limit share.partition.max.record.locks may be exceeded in order to acquire a whole
-      // batch. However, the number of in-flight records never exceeds twice that limit.
-      size =
-          Math.min(
-              size,
-              request.strictRecordLimit() || freeSlots <= 0
-                  ? freeSlots
-                  : freeSlots + config.maxLocks());
+  /** Acquires from the fetched part of a batch, and returns whether later batches may follow. */
+  private boolean acquireFrom(InFlightBatch batch, long first, long last) {
+    List<OffsetRangeMap.Range<InFlightState>> available =
+        window.between(first, last).stream().filter(range -> range.value().isAvailable()).toList();
+    boolean throttled =
+        available.stream().anyMatch(range -> range.value().deliveryCount() >= throttleThreshold);
+    if (throttled && acquiredCount > 0) {
+      return false;
     }
-    size = throttleRedelivery(range.value().deliveryCount(), size);
-    if (size <= 0) {
-      finished = true;
-      return;
+    long limit = request.strictRecordLimit() ? request.maxRecords() : Long.MAX_VALUE;
+    for (OffsetRangeMap.Range<InFlightState> range : available) {
+      int deliveryCount = range.value().deliveryCount();
+      limit = Math.min(limit, fetchLimit(batch, deliveryCount));
+      if (acquiredCount >= limit) {
+        break;
+      }
+      long count = Math.min(range.size(), limit - acquiredCount);
+      long lastAcquired = range.first() + count - 1;
+      window.update(
+          range.first(),
+          lastAcquired,
+          before -> before.acquiredBy(request.memberId(), lockDeadlineMs));
+      acquired.add(new AcquiredRecords(range.first(), lastAcquired, (short) (deliveryCount + 1)));
+      acquiredCount += count;
     }
-    long last = range.first() + size - 1;
-    window.update(
-        range.first(), last, before -> before.acquiredBy(request.memberId(), lockDeadlineMs));
-    addAcquired(range.first(), last, (short) (range.value().deliveryCount() + 1));
-    remaining -= size;
+    return !throttled;
   }
 
-  /**
-   * Returns how many records with the given delivery count one share fetch may acquire. The number
-   * shrinks as the count nears the delivery limit, to isolate a poison record.
-   */
-  private long throttleRedelivery(int deliveryCount, long size) {
-    int limit = config.deliveryLimit();
-    int half = (limit + 1) / 2;
-    if (deliveryCount == 0 || deliveryCount < half) {
-      return size;
+  /** Returns how many records a fetch may have if one of them was already delivered this often. */
+  private long fetchLimit(InFlightBatch batch, int deliveryCount) {
+    if (deliveryCount < throttleThreshold) {
+      return Long.MAX_VALUE;
     }
-    finished = true;
-    if (deliveryCount >= limit - 1) {
-      return acquired.isEmpty() ? Math.min(size, 1) : 0;
-    }
-    return Math.min(size, Math.max(1, size >> (deliveryCount - half + 1)));
-  }
-
-  private void addAcquired(long first, long last, short deliveryCount) {
-    int lastIndex = acquired.size() - 1;
-    AcquiredRecords previous = lastIndex < 0 ? null : acquired.get(lastIndex);
-    if (previous != null
-        && previous.lastOffset() + 1 == first
-        && previous.deliveryCount() == deliveryCount
-        && previous.count() < request.batchSize()) {
-      acquired.set(lastIndex, new AcquiredRecords(previous.firstOffset(), last, deliveryCount));
-    } else {
-      acquired.add(new AcquiredRecords(first, last, deliveryCount));
-    }
+    return deliveryCount >= config.deliveryLimit() - 1
+        ? 1
+        : Math.max(1, batch.size() >> (deliveryCount - throttleThreshold + 1));
   }
 }

@@ -62,6 +62,11 @@ public final class SharePartition {
     return window.firstAvailable();
   }
 
+  /** Returns the offset up to which, exclusively, a fetch of this many records reads the log. */
+  public long fetchEndOffset(int maxRecords) {
+    return window.offsetAfter(maxRecords);
+  }
+
   /**
    * Returns whether a member could acquire records: either an in-flight record is available for
    * delivery, or there are fewer in-flight records than {@code share.partition.max.record.locks}.
@@ -86,7 +91,7 @@ public final class SharePartition {
    *
    * @param fetchOffset the offset from which the log was read
    * @param batches the batches read from that offset, in order
-   * @return the acquired ranges; may be empty even if batches were read, for example control
+   * @return the acquired ranges; may be empty even if batches were read, for example aborted
    *     batches
    */
   public List<AcquiredRecords> acquire(

@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogReadResult;
 import io.castellan.server.kafka.log.LogSegmentSlice;
@@ -24,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /** Reads a partition's log for share fetches. Stateless. */
 final class ShareFetchReader {
   /**
-   * The maximum number of log reads per share fetch, so that a long run of control batches or
-   * aborted batches does not block the lane.
+   * The maximum number of log reads per share fetch, so that a long run of aborted batches does not
+   * block the lane.
    */
   private static final int MAX_READS = 20;
 
@@ -172,7 +171,8 @@ final class ShareFetchReader {
       }
       boolean sliceHandedOff = false;
       try {
-        List<RecordBatchSummary> batches = slice.batches(offset + request.maxRecords());
+        List<RecordBatchSummary> batches =
+            slice.batches(sharePartition.fetchEndOffset(request.maxRecords()));
         List<AcquiredRecords> acquired =
             sharePartition.acquire(
                 request, offset, markSkippedBatches(batches, config, offset, slice), nowMs);
@@ -197,8 +197,9 @@ final class ShareFetchReader {
   }
 
   /**
-   * Returns the offset range of each batch. Control batches and batches of aborted transactions are
-   * marked as not to be delivered.
+   * Returns the offset range of each batch. The records of aborted transactions are marked as not
+   * to be delivered. Transaction markers are acquired, and the client acknowledges them as gaps.
+   * That persists the progress past them, without which the lag would never reach 0.
    */
   private static List<RecordBatchOffsetRange> markSkippedBatches(
       List<RecordBatchSummary> batches,
@@ -209,9 +210,7 @@ final class ShareFetchReader {
     List<RecordBatchOffsetRange> fetched = new ArrayList<>(batches.size());
     for (RecordBatchSummary batch : batches) {
       boolean skipped =
-          batch.isControl()
-              || (batch.txnProducerId() != RecordBatch.NO_PRODUCER_ID
-                  && aborted.stream().anyMatch(txn -> belongsTo(txn, batch)));
+          !batch.isControl() && aborted.stream().anyMatch(txn -> belongsTo(txn, batch));
       fetched.add(new RecordBatchOffsetRange(batch.firstOffset(), batch.lastOffset(), skipped));
     }
     return fetched;

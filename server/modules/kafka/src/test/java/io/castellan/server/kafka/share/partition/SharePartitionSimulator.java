@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * state writes to the share coordinator are lost, delayed or reported as failed after succeeding.
  */
 final class SharePartitionSimulator {
-  static final int DELIVERY_LIMIT = 3;
+
   private static final int LOCK_MS = 100;
   private static final int MAX_LOCKS = 40;
   private final SharePartitionConfig config;
@@ -62,7 +62,7 @@ final class SharePartitionSimulator {
         new SharePartitionConfig(
             LOCK_MS,
             MAX_LOCKS,
-            DELIVERY_LIMIT,
+            2 + random.nextInt(6),
             true,
             false,
             seed % 2 == 1,
@@ -230,7 +230,10 @@ final class SharePartitionSimulator {
     long count = 0;
     for (AcquiredRecords range : acquired) {
       count += range.count();
-      check(range.deliveryCount() <= DELIVERY_LIMIT, "Record exceeded the delivery limit", range);
+      check(
+          range.deliveryCount() <= config.deliveryLimit(),
+          "Record exceeded the delivery limit",
+          range);
       for (long at = range.firstOffset(); at <= range.lastOffset(); at++) {
         Holder before = holders.put(at, new Holder(memberId, nowMs + LOCK_MS));
         check(before == null || before.untilMs <= nowMs, "Record is still locked by a member", at);
@@ -243,6 +246,16 @@ final class SharePartitionSimulator {
         !request.strictRecordLimit() || count <= request.maxRecords(),
         "Acquired more records than the strict limit",
         count);
+    boolean isLastDelivery =
+        acquired.stream().anyMatch(range -> range.deliveryCount() == config.deliveryLimit());
+    check(
+        !isLastDelivery || config.deliveryLimit() == 2 || count == 1,
+        "A last delivery was not alone",
+        acquired);
+    check(
+        !log.records.contains(offset) || (count > 0 && acquired.get(0).firstOffset() == offset),
+        "The first available record was passed over",
+        offset);
     return acquired;
   }
 
