@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A share group (KIP-932). Owned by its shard's lane. */
 public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdPartition> {
-  private static final int FIRST_EPOCH = 0;
+  private static final int FIRST_EPOCH = 1;
   private static final int EMPTY_BYTES = 2000;
   private static final Schema<ShareGroupMember, TopicIdPartition> SCHEMA =
       new Schema<>(

@@ -77,7 +77,9 @@ record ShareGroupHeartbeatOperation(ShareGroup group, ShareHeartbeatRequest requ
             : before);
     group.renewSession(memberId, nowMs);
     int intervalMs = group.heartbeatConfig().heartbeatIntervalMs();
-    boolean sendAssignment = request.epoch() != epoch || request.topics() != null || changed;
+    // A member that sends its previous epoch has missed a response.
+    boolean sendAssignment =
+        request.epoch() != before.epoch() || request.topics() != null || changed;
     return new HeartbeatResult(
         ErrorCode.NONE,
         null,

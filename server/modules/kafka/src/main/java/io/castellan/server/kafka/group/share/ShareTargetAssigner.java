@@ -56,7 +56,8 @@ final class ShareTargetAssigner {
       boolean initialized = initializeNewPartitions(topics, image);
       GroupEpoch epoch = group.groupEpoch.get();
       long hash = hasMetadata ? TopicMetadataHash.ofShare(topics, image) : epoch.topicsHash();
-      if (changed || (hash != epoch.topicsHash() && !group.isEmpty())) {
+      // New partitions cannot be assigned yet. The end of their initialization bumps the epoch.
+      if (changed || (hash != epoch.topicsHash() && !group.isEmpty() && !group.isInitializing())) {
         group.groupEpoch.put(epoch.next(hash));
       }
       changed = false;

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.share;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Bytes;
@@ -171,6 +172,34 @@ class ShareGroupCoordinatorTest {
     HeartbeatResult second = Objects.requireNonNull(lastResponses.get("a"));
     assertTrue(second.epoch() > first.epoch());
     assertEquals(PARTITIONS, Set.copyOf(group.describe().members().get(0).assignment()).size());
+  }
+
+  @Test
+  void newTopicCostsOneEpochAndAnUnchangedAssignmentIsNotSent() {
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
+    delta.putTopic(new TopicImage("other", new Uuid(3, 4), List.of()));
+    cluster = ClusterImage.empty("c").apply(delta);
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(2, epochOf("a"));
+    heartbeat("b", 0);
+    completeAppend(ErrorCode.NONE);
+
+    cluster = cluster();
+    heartbeat("a", 2);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(3, epochOf("a"));
+    assertNull(Objects.requireNonNull(lastResponses.get("a")).assignment());
+
+    completeInitialization();
+    completeAppend(ErrorCode.NONE);
+    // The second heartbeat is that of a member that has missed the response to the first.
+    for (int attempt = 0; attempt < 2; attempt++) {
+      heartbeat("a", 3);
+      completeAppend(ErrorCode.NONE);
+      assertEquals(4, epochOf("a"));
+      assertEquals(group.target("a"), Objects.requireNonNull(lastResponses.get("a")).assignment());
+    }
   }
 
   @Test
