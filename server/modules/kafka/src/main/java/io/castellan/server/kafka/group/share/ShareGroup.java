@@ -95,7 +95,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
    */
   public void onStateInitialized(
       Set<TopicIdPartition> partitions, long nowMs, CoordinatorResult out) {
-    if (stateSync.onStateInitialized(partitions)) {
+    if (stateSync.onStateInitialized(partitions, nowMs)) {
       updateStateMetadata(
           before -> before.markInitialized(partitions), false, error -> {}, nowMs, out);
     }
@@ -129,7 +129,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
   @Override
   public void prepareDeletion(
       CoordinatorResult.CommitCallback callback, long nowMs, CoordinatorResult out) {
-    stateSync.awaitDeletion(callback);
+    stateSync.awaitDeletion(callback, nowMs);
     if (!stateMetadata.get().isEmpty()) {
       updateStateMetadata(
           before -> before.withDeleting(topic -> true), true, error -> {}, nowMs, out);
@@ -267,10 +267,12 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
   @Override
   protected void onRollback() {
     targetAssigner.onRollback();
+    stateSync.dropUnusedEpoch();
   }
 
   @Override
   protected void onIdle(long nowMs, CoordinatorResult out) {
+    stateSync.dropUnusedEpoch();
     stateSync.checkPendingDeletions(nowMs, out);
   }
 

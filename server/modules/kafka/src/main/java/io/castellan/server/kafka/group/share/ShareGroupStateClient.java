@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.group.share;
 
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.Map;
 import java.util.Set;
@@ -9,6 +10,15 @@ import java.util.Set;
  * once, through {@link ShareGroup#onStateInitialized} or {@link ShareGroup#onStateDeleted}.
  */
 public interface ShareGroupStateClient {
+  /**
+   * How long an admin's request waits for share coordinators that are starting or moving. It is
+   * well below the clients' request timeouts.
+   */
+  int MAX_WAIT_MS = 5_000;
+
+  /** The pauses between attempts to reach such a coordinator. */
+  RetryBackoff BACKOFF = new RetryBackoff(50, 1_000);
+
   /**
    * Initializes the state of share partitions.
    *

@@ -36,6 +36,11 @@ final class ShareStateRequestSender {
   /** Whether the last request to delete share partition state failed for at least one partition. */
   private boolean deleteFailed;
 
+  /** The time from which a failed request fails the waiting group deletions. */
+  private long deletionDeadlineMs;
+
+  private int initFailures;
+
   ShareStateRequestSender(ShareGroup group, ShareGroupStateClient stateClient) {
     this.group = group;
     this.stateClient = stateClient;
@@ -83,13 +88,27 @@ final class ShareStateRequestSender {
   }
 
   /**
+   * Forgets a state epoch whose initialization is over, or whose group epoch was rolled back before
+   * a request used it. Call only while the group's state is the committed one.
+   */
+  void dropUnusedEpoch() {
+    if (stateMetadata().initializing().isEmpty() || initStateEpoch > group.epoch()) {
+      initStateEpoch = 0;
+      initFailures = 0;
+    }
+  }
+
+  /**
    * Handles the result of initializing share partition state, and returns whether the group's
    * record of initialized partitions must be updated.
    */
-  boolean onStateInitialized(Set<TopicIdPartition> partitions) {
+  boolean onStateInitialized(Set<TopicIdPartition> partitions, long nowMs) {
     ShareStatePartitionMetadata after = stateMetadata().markInitialized(partitions);
-    if (after.initializing().isEmpty()) {
-      initStateEpoch = 0;
+    if (!after.initializing().isEmpty() && after.deleting().isEmpty()) {
+      // The state topic is usually just being created. An early attempt must not repeat a deletion
+      // that is in flight.
+      nextAttemptMs =
+          Math.min(nextAttemptMs, nowMs + ShareGroupStateClient.BACKOFF.delayMs(++initFailures));
     }
     return onProgress(after);
   }
@@ -118,7 +137,10 @@ final class ShareStateRequestSender {
    * Registers a callback to run once the group has no share partition state; see {@link
    * #checkPendingDeletions}.
    */
-  void awaitDeletion(CoordinatorResult.CommitCallback callback) {
+  void awaitDeletion(CoordinatorResult.CommitCallback callback, long nowMs) {
+    if (pendingDeletions.isEmpty()) {
+      deletionDeadlineMs = nowMs + ShareGroupStateClient.MAX_WAIT_MS;
+    }
     pendingDeletions.add(callback);
   }
 
@@ -135,7 +157,8 @@ final class ShareStateRequestSender {
       completeDeletions(ErrorCode.NON_EMPTY_GROUP, nowMs, out);
     } else if (stateMetadata.isEmpty()) {
       completeDeletions(ErrorCode.NONE, nowMs, out);
-    } else if (stateMetadata.deleting().isEmpty() || deleteFailed) {
+    } else if (stateMetadata.deleting().isEmpty()
+        || (deleteFailed && nowMs >= deletionDeadlineMs)) {
       completeDeletions(ErrorCode.COORDINATOR_NOT_AVAILABLE, nowMs, out);
     }
   }

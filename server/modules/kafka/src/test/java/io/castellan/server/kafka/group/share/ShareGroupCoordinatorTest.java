@@ -46,6 +46,7 @@ class ShareGroupCoordinatorTest {
   private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
   private final ArrayDeque<Set<TopicIdPartition>> initRequests = new ArrayDeque<>();
   private final ArrayDeque<Set<TopicIdPartition>> deleteRequests = new ArrayDeque<>();
+  private final List<Integer> initEpochs = new ArrayList<>();
   private ClusterImage cluster = cluster();
   private final Map<String, HeartbeatResult> lastResponses = new TreeMap<>();
   private long nowMs = 1;
@@ -69,6 +70,7 @@ class ShareGroupCoordinatorTest {
           @Override
           public void initialize(
               String groupId, int stateEpoch, Map<TopicIdPartition, Long> startOffsets) {
+            initEpochs.add(stateEpoch);
             initRequests.add(Set.copyOf(startOffsets.keySet()));
           }
 
@@ -203,6 +205,27 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
+  void failedInitializationIsRepeatedPromptly() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    group.onStateInitialized(Set.of(), nowMs, new CoordinatorResult());
+    advanceTime(100);
+    assertEquals(2, initRequests.size());
+  }
+
+  /** A request with a higher epoch that arrived late would reset the consumers' progress. */
+  @Test
+  void initializationKeepsItsEpochUntilItsEndIsCommitted() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    completeInitialization();
+    completeAppend(ErrorCode.NOT_ENOUGH_REPLICAS);
+    heartbeat("b", 0);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(List.of(2, 2), initEpochs);
+  }
+
+  @Test
   void departedMemberHasNoAssignmentAfterLogReplay() {
     heartbeat("a", 0);
     heartbeat("b", 0);
@@ -317,6 +340,10 @@ class ShareGroupCoordinatorTest {
     Set<TopicIdPartition> all = deleteRequests.remove();
     assertEquals(PARTITIONS, all.size());
     assertEquals(group.stateMetadata.get(), replayed().stateMetadata.get());
+    completeDeletion(Set.of());
+    assertEquals(List.of(), outcomes, "the share coordinator may only be loading");
+    advanceTime(ShareGroupStateClient.MAX_WAIT_MS);
+    assertEquals(all, deleteRequests.remove());
     completeDeletion(Set.of());
     assertEquals(List.of(ErrorCode.COORDINATOR_NOT_AVAILABLE), outcomes);
 

@@ -227,6 +227,9 @@ final class ShareGroupSimulator {
       shard.onTime(nowMs, out);
       applyEffects(out);
     }
+    if (tables(shard).isEmpty()) {
+      shareCoordinator.deliverDelayed();
+    }
     checkReplay();
   }
 
