@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -25,6 +26,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ShareGroupLimitsTest {
   private static final String GROUP = "g";
   private static final int MAX_SIZE = 10;
+  private static final int MAX_WAIT_MS = 100;
   private static final int INITIAL_EPOCH = 0;
   private static final int FINAL_EPOCH = -1;
 
@@ -64,6 +67,7 @@ class ShareGroupLimitsTest {
 
   @Test
   void shareSessionRejectsOutOfSequenceEpochs() throws IOException {
+    assertEquals(ErrorCode.INVALID_REQUEST, fetch("", INITIAL_EPOCH));
     assertEquals(ErrorCode.SHARE_SESSION_NOT_FOUND, fetch("a", 1));
     assertEquals(ErrorCode.NONE, fetch("a", INITIAL_EPOCH));
     assertEquals(ErrorCode.INVALID_SHARE_SESSION_EPOCH, fetch("a", 2));
@@ -80,7 +84,9 @@ class ShareGroupLimitsTest {
   @Test
   void newShareSessionIsRejectedAtSessionLimitUntilAnotherSessionCloses() throws Exception {
     assertEquals(ErrorCode.NONE, fetch("a", INITIAL_EPOCH));
+    long startNanos = System.nanoTime();
     assertEquals(ErrorCode.SHARE_SESSION_LIMIT_REACHED, fetch("b", INITIAL_EPOCH));
+    assertTrue(System.nanoTime() - startNanos >= MAX_WAIT_MS * 1_000_000L);
     assertEquals(ErrorCode.NONE, fetch("a", INITIAL_EPOCH));
     assertEquals(ErrorCode.NONE, fetch("a", FINAL_EPOCH));
     assertEquals(ErrorCode.NONE, fetch("b", INITIAL_EPOCH));
@@ -112,6 +118,19 @@ class ShareGroupLimitsTest {
             ExecutionException.class,
             () -> admin.alterShareGroupOffsets(GROUP, Map.of(partition, 0L)).all().get());
     assertInstanceOf(GroupIdNotFoundException.class, failure.getCause());
+    assertTrue(failure.toString().contains("Group g is not a share group."), failure::toString);
+  }
+
+  @Test
+  void stateTopicThatNeedsMoreBrokersFailsAnAlterButNotTheDeletionOfAGroup() throws Exception {
+    admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
+    var altered = admin.alterShareGroupOffsets(GROUP, Map.of(new TopicPartition("t", 0), 0L));
+    ExecutionException failure = assertThrows(ExecutionException.class, altered.all()::get);
+    assertInstanceOf(InvalidReplicationFactorException.class, failure.getCause());
+
+    assertEquals(ErrorCode.NONE, heartbeat("a", INITIAL_EPOCH));
+    assertEquals(ErrorCode.NONE, heartbeat("a", FINAL_EPOCH));
+    admin.deleteShareGroups(List.of(GROUP)).all().get();
   }
 
   @Test
@@ -140,7 +159,18 @@ class ShareGroupLimitsTest {
   private ErrorCode fetch(String member, int epoch) throws IOException {
     ShareFetch.Request request =
         new ShareFetch.Request(
-            GROUP, member, epoch, 0, 1, 1000, 10, 10, (byte) 0, false, List.of(), List.of());
+            GROUP,
+            member,
+            epoch,
+            MAX_WAIT_MS,
+            1,
+            1000,
+            10,
+            10,
+            (byte) 0,
+            false,
+            List.of(),
+            List.of());
     return ErrorCode.forCode(
         client
             .sendAndReceive(ShareFetch.Response.class, ApiKey.SHARE_FETCH, 2, request)

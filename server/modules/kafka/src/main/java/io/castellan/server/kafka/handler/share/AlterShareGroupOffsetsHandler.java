@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles AlterShareGroupOffsets: sets the start offsets of an empty share group (KIP-932). A group
@@ -31,12 +32,6 @@ import java.util.function.Supplier;
  */
 public final class AlterShareGroupOffsetsHandler
     implements KafkaApiHandler<AlterShareGroupOffsets.Request, AlterShareGroupOffsets.Response> {
-  /** Errors that go away once the share state topic is created or its new leader has loaded it. */
-  private static final Set<ErrorCode> RETRIABLE_ERRORS =
-      Set.of(
-          ErrorCode.COORDINATOR_NOT_AVAILABLE,
-          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-          ErrorCode.NOT_COORDINATOR);
 
   private final GroupRouter<ShareGroup> groups;
   private final Supplier<ClusterImage> cluster;
@@ -65,38 +60,57 @@ public final class AlterShareGroupOffsetsHandler
       KafkaRequestResponder<AlterShareGroupOffsets.Response> responder) {
     String groupId = request.groupId();
     if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
-      responder.send(errorResponse(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
+      responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED, null));
       return;
     }
     if (groupId.isEmpty()) {
-      responder.send(errorResponse(groupId, ErrorCode.INVALID_GROUP_ID));
+      responder.send(errorResponse(ErrorCode.INVALID_GROUP_ID, null));
       return;
     }
+    attempt(context, request, new ShareCoordinatorWait(context), responder);
+  }
+
+  private void attempt(
+      RequestContext context,
+      AlterShareGroupOffsets.Request request,
+      ShareCoordinatorWait wait,
+      KafkaRequestResponder<AlterShareGroupOffsets.Response> responder) {
+    String groupId = request.groupId();
+    Consumer<List<AlterShareGroupOffsets.Response.Topic>> onAltered =
+        topics -> {
+          if (!isUnavailable(topics)) {
+            responder.send(
+                new AlterShareGroupOffsets.Response(0, ErrorCode.NONE.code(), null, topics));
+          } else if (!wait.retry(() -> attempt(context, request, wait, responder))) {
+            // Clients retry only on a top-level error.
+            responder.send(
+                errorResponse(ErrorCode.COORDINATOR_NOT_AVAILABLE, ShareCoordinatorWait.TIMED_OUT));
+          }
+        };
     groups.submitOrCreate(
         groupId,
         (group, nowMs, out) ->
             group.bumpStateEpoch(
                 (error, epoch) -> {
                   if (error == ErrorCode.NONE) {
-                    alter(context, request, epoch, responder);
+                    alter(context, request, epoch, onAltered);
                   } else {
-                    responder.send(errorResponse(groupId, error));
+                    responder.send(errorResponse(error, null));
                   }
                 },
                 nowMs,
                 out),
-        (error, isOtherType) -> responder.send(errorResponse(groupId, error)));
+        (error, message) -> responder.send(errorResponse(error, message)));
   }
 
   private void alter(
       RequestContext context,
       AlterShareGroupOffsets.Request request,
       int stateEpoch,
-      KafkaRequestResponder<AlterShareGroupOffsets.Response> responder) {
+      Consumer<List<AlterShareGroupOffsets.Response.Topic>> onAltered) {
     List<AlterShareGroupOffsets.Request.Topic> topics = request.topics();
     OrderedAsyncResultCollector<AlterShareGroupOffsets.Response.Topic> outcomes =
-        new OrderedAsyncResultCollector<>(
-            topics.size(), all -> responder.send(response(request.groupId(), all)));
+        new OrderedAsyncResultCollector<>(topics.size(), onAltered);
     for (int i = 0; i < topics.size(); i++) {
       int index = i;
       AlterShareGroupOffsets.Request.Topic topic = topics.get(i);
@@ -164,6 +178,11 @@ public final class AlterShareGroupOffsetsHandler
     }
     AlterShareGroupOffsets.Response.Topic topicResult =
         new AlterShareGroupOffsets.Response.Topic(topic.topicName(), topicId, partitions);
+    if (altered.isEmpty()) {
+      // Listing the topic would make its partitions count as added ones, which start at offset 0.
+      responder.accept(topicResult);
+      return;
+    }
     groups.submit(
         groupId,
         false,
@@ -177,7 +196,7 @@ public final class AlterShareGroupOffsetsHandler
                         error == ErrorCode.NONE ? topicResult : topicError(topic, topicId, error)),
                 nowMs,
                 out),
-        (error, isOtherType) -> responder.accept(topicError(topic, topicId, error)));
+        (error, message) -> responder.accept(topicError(topic, topicId, error)));
   }
 
   private static AlterShareGroupOffsets.Response.Topic topicError(
@@ -192,27 +211,27 @@ public final class AlterShareGroupOffsetsHandler
 
   private static AlterShareGroupOffsets.Response.Partition partition(
       int partitionIndex, ErrorCode error) {
-    return new AlterShareGroupOffsets.Response.Partition(partitionIndex, error.code(), null);
+    String message =
+        switch (error) {
+          case INVALID_REPLICATION_FACTOR ->
+              "Cannot create __share_group_state. Start more brokers, or lower"
+                  + " share.coordinator.state.topic.replication.factor and"
+                  + " share.coordinator.state.topic.min.isr.";
+          case POLICY_VIOLATION -> "The share coordinator has no room for more state in its heap.";
+          default -> null;
+        };
+    return new AlterShareGroupOffsets.Response.Partition(partitionIndex, error.code(), message);
   }
 
-  /**
-   * Builds the response. If any partition has a retriable error, the whole request fails with
-   * COORDINATOR_LOAD_IN_PROGRESS, because clients retry only on top-level errors.
-   */
-  private static AlterShareGroupOffsets.Response response(
-      String groupId, List<AlterShareGroupOffsets.Response.Topic> topics) {
-    boolean retriable =
-        topics.stream()
-            .flatMap(topic -> topic.partitions().stream())
-            .anyMatch(
-                partition -> RETRIABLE_ERRORS.contains(ErrorCode.forCode(partition.errorCode())));
-    return retriable
-        ? errorResponse(groupId, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
-        : new AlterShareGroupOffsets.Response(0, ErrorCode.NONE.code(), null, topics);
+  private static boolean isUnavailable(List<AlterShareGroupOffsets.Response.Topic> topics) {
+    return topics.stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .map(partition -> ErrorCode.forCode(partition.errorCode()))
+        .anyMatch(ShareStatePersister::isUnavailable);
   }
 
-  private static AlterShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
-    return new AlterShareGroupOffsets.Response(
-        0, error.code(), GroupRouter.message(groupId, error), List.of());
+  private static AlterShareGroupOffsets.Response errorResponse(
+      ErrorCode error, @Nullable String message) {
+    return new AlterShareGroupOffsets.Response(0, error.code(), message, List.of());
   }
 }

@@ -21,7 +21,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,9 +64,22 @@ public final class DeleteShareGroupOffsetsHandler
       KafkaRequestResponder<DeleteShareGroupOffsets.Response> responder) {
     String groupId = request.groupId();
     if (!context.authorizeGroup(KafkaAclOperation.DELETE, groupId)) {
-      responder.send(errorResponse(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED));
+      responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED, null));
       return;
     }
+    if (groupId.isEmpty()) {
+      responder.send(errorResponse(ErrorCode.INVALID_GROUP_ID, null));
+      return;
+    }
+    attempt(context, request, new ShareCoordinatorWait(context), responder);
+  }
+
+  private void attempt(
+      RequestContext context,
+      DeleteShareGroupOffsets.Request request,
+      ShareCoordinatorWait wait,
+      KafkaRequestResponder<DeleteShareGroupOffsets.Response> responder) {
+    String groupId = request.groupId();
     ClusterImage image = cluster.get();
     Map<String, Uuid> ids = new HashMap<>();
     for (DeleteShareGroupOffsets.Request.Topic topic : request.topics()) {
@@ -73,6 +88,42 @@ public final class DeleteShareGroupOffsetsHandler
         ids.put(topic.topicName(), existing.id());
       }
     }
+    Consumer<List<ErrorCode>> onProbed =
+        errors -> {
+          if (errors.stream().noneMatch(ShareStatePersister::isUnavailable)) {
+            removeTopics(context, request, ids, responder);
+          } else if (!wait.retry(() -> attempt(context, request, wait, responder))) {
+            responder.send(
+                errorResponse(ErrorCode.COORDINATOR_NOT_AVAILABLE, ShareCoordinatorWait.TIMED_OUT));
+          }
+        };
+    groups.submit(
+        groupId,
+        false,
+        (group, nowMs, out) ->
+            out.respond(
+                keys -> probe(keys, onProbed), keys(groupId, ids, group.initializedPartitions())),
+        (error, message) -> responder.send(errorResponse(error, message)));
+  }
+
+  /**
+   * Checks that the share coordinators respond. A deletion itself is never repeated, because a new
+   * member may have initialized the partition again.
+   */
+  private void probe(List<SharePartitionKey> keys, Consumer<List<ErrorCode>> done) {
+    var outcomes = new OrderedAsyncResultCollector<>(keys.size(), done);
+    for (int i = 0; i < keys.size(); i++) {
+      int index = i;
+      store.summary(keys.get(i), (error, summary) -> outcomes.set(index, error));
+    }
+  }
+
+  private void removeTopics(
+      RequestContext context,
+      DeleteShareGroupOffsets.Request request,
+      Map<String, Uuid> ids,
+      KafkaRequestResponder<DeleteShareGroupOffsets.Response> responder) {
+    String groupId = request.groupId();
     groups.submit(
         groupId,
         false,
@@ -84,13 +135,13 @@ public final class DeleteShareGroupOffsetsHandler
                 if (error == ErrorCode.NONE) {
                   delete(context, request, ids, initialized, responder);
                 } else {
-                  responder.send(errorResponse(groupId, error));
+                  responder.send(errorResponse(error, null));
                 }
               },
               nowMs,
               out);
         },
-        (error, isOtherType) -> responder.send(errorResponse(groupId, error)));
+        (error, message) -> responder.send(errorResponse(error, message)));
   }
 
   private void delete(
@@ -99,14 +150,7 @@ public final class DeleteShareGroupOffsetsHandler
       Map<String, Uuid> ids,
       Map<Uuid, Set<Integer>> initialized,
       KafkaRequestResponder<DeleteShareGroupOffsets.Response> responder) {
-    List<SharePartitionKey> keys = new ArrayList<>();
-    for (Uuid topicId : ids.values()) {
-      initialized
-          .getOrDefault(topicId, Set.of())
-          .forEach(
-              partitionIndex ->
-                  keys.add(new SharePartitionKey(request.groupId(), topicId, partitionIndex)));
-    }
+    List<SharePartitionKey> keys = keys(request.groupId(), ids, initialized);
     if (!keys.isEmpty()) {
       log.info(
           "Deleting share group offsets on a DeleteShareGroupOffsets request group={} partitions={}"
@@ -124,6 +168,17 @@ public final class DeleteShareGroupOffsetsHandler
       // group initializes the partition again.
       store.delete(keys.get(i), error -> outcomes.set(resultIndex, error));
     }
+  }
+
+  private static List<SharePartitionKey> keys(
+      String groupId, Map<String, Uuid> ids, Map<Uuid, Set<Integer>> initialized) {
+    List<SharePartitionKey> keys = new ArrayList<>();
+    for (Uuid topicId : ids.values()) {
+      for (int partition : initialized.getOrDefault(topicId, Set.of())) {
+        keys.add(new SharePartitionKey(groupId, topicId, partition));
+      }
+    }
+    return keys;
   }
 
   private static DeleteShareGroupOffsets.Response response(
@@ -151,8 +206,8 @@ public final class DeleteShareGroupOffsetsHandler
     return new DeleteShareGroupOffsets.Response(0, ErrorCode.NONE.code(), null, topics);
   }
 
-  private static DeleteShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
-    return new DeleteShareGroupOffsets.Response(
-        0, error.code(), GroupRouter.message(groupId, error), List.of());
+  private static DeleteShareGroupOffsets.Response errorResponse(
+      ErrorCode error, @Nullable String message) {
+    return new DeleteShareGroupOffsets.Response(0, error.code(), message, List.of());
   }
 }

@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 
 /**
  * Handles DescribeShareGroupOffsets: returns share groups' start offsets and lag (KIP-932). A
- * partition that the group has not initialized gets offset -1.
+ * partition that the group has not initialized gets offset -1, also if the group does not exist.
  *
  * <p>Versions 0 and 1. Version 1 adds the lag (KIP-1226).
  */
@@ -47,7 +47,7 @@ public final class DescribeShareGroupOffsetsHandler
 
   /** A partition to describe. The topic ID is zero if the topic is unknown or unauthorized. */
   private record RequestedPartition(
-      String topic, Uuid topicId, int partition, boolean authorized) {}
+      String topic, Uuid topicId, int partition, boolean authorized, boolean initialized) {}
 
   /**
    * Creates the handler.
@@ -91,17 +91,24 @@ public final class DescribeShareGroupOffsetsHandler
             resultIndex, errorResult(group.groupId(), ErrorCode.GROUP_AUTHORIZATION_FAILED));
         continue;
       }
+      Consumer<Map<Uuid, Set<Integer>>> onFound =
+          initialized ->
+              describe(
+                  group.groupId(),
+                  requestedPartitions(group, initialized, context),
+                  new ShareCoordinatorWait(context),
+                  entry -> outcomes.set(resultIndex, entry));
       groups.submit(
           group.groupId(),
           false,
-          (shareGroup, nowMs, out) -> {
-            List<RequestedPartition> partitions =
-                requestedPartitions(group, shareGroup.initializedPartitions(), context);
-            out.respond(
-                all -> describe(group.groupId(), all, entry -> outcomes.set(resultIndex, entry)),
-                partitions);
-          },
-          (error, isOtherType) -> outcomes.set(resultIndex, errorResult(group.groupId(), error)));
+          (shareGroup, nowMs, out) -> out.respond(onFound, shareGroup.initializedPartitions()),
+          (error, message) -> {
+            if (error == ErrorCode.GROUP_ID_NOT_FOUND) {
+              onFound.accept(Map.of());
+            } else {
+              outcomes.set(resultIndex, errorResult(group.groupId(), error));
+            }
+          });
     }
   }
 
@@ -121,7 +128,8 @@ public final class DescribeShareGroupOffsetsHandler
             if (name != null && context.canDescribe(ResourceType.TOPIC, name)) {
               partitions.forEach(
                   partitionIndex ->
-                      requested.add(new RequestedPartition(name, topicId, partitionIndex, true)));
+                      requested.add(
+                          new RequestedPartition(name, topicId, partitionIndex, true, true)));
             }
           });
       return requested;
@@ -135,7 +143,12 @@ public final class DescribeShareGroupOffsetsHandler
           .forEach(
               partitionIndex ->
                   requested.add(
-                      new RequestedPartition(topic.topicName(), id, partitionIndex, authorized)));
+                      new RequestedPartition(
+                          topic.topicName(),
+                          id,
+                          partitionIndex,
+                          authorized,
+                          initialized.getOrDefault(id, Set.of()).contains(partitionIndex))));
     }
     return requested;
   }
@@ -143,15 +156,25 @@ public final class DescribeShareGroupOffsetsHandler
   private void describe(
       String groupId,
       List<RequestedPartition> requested,
+      ShareCoordinatorWait wait,
       Consumer<DescribeShareGroupOffsets.Response.Group> responder) {
     OrderedAsyncResultCollector<DescribeShareGroupOffsets.Response.Partition> outcomes =
         new OrderedAsyncResultCollector<>(
             requested.size(),
-            all -> responder.accept(encode(groupId, requested, List.copyOf(all))));
+            all -> {
+              boolean unavailable =
+                  all.stream()
+                      .map(partition -> ErrorCode.forCode(partition.errorCode()))
+                      .anyMatch(ShareStatePersister::isUnavailable);
+              if (!unavailable
+                  || !wait.retry(() -> describe(groupId, requested, wait, responder))) {
+                responder.accept(encode(groupId, requested, all));
+              }
+            });
     for (int i = 0; i < requested.size(); i++) {
       int resultIndex = i;
       RequestedPartition entry = requested.get(i);
-      if (entry.topicId.isZero()) {
+      if (!entry.initialized) {
         // As in Apache Kafka, an unknown topic has no start offset but is not an error.
         ErrorCode error = entry.authorized ? ErrorCode.NONE : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
         outcomes.set(resultIndex, encode(entry, error, SharePartitionStateSummary.NONE, -1));
@@ -216,7 +239,6 @@ public final class DescribeShareGroupOffsetsHandler
 
   private static DescribeShareGroupOffsets.Response.Group errorResult(
       String groupId, ErrorCode error) {
-    return new DescribeShareGroupOffsets.Response.Group(
-        groupId, List.of(), error.code(), GroupRouter.message(groupId, error));
+    return new DescribeShareGroupOffsets.Response.Group(groupId, List.of(), error.code(), null);
   }
 }

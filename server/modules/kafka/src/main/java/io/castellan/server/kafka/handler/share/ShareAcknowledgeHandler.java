@@ -59,12 +59,16 @@ public final class ShareAcknowledgeHandler
     String groupId = request.groupId();
     String memberId = request.memberId();
     int epoch = request.shareSessionEpoch();
-    if (groupId == null || memberId == null) {
-      responder.send(errorResponse(ErrorCode.INVALID_REQUEST));
+    if (groupId == null) {
+      responder.send(invalid("Invalid group id in the request."));
       return;
     }
     if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
       responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED));
+      return;
+    }
+    if (memberId == null || memberId.isEmpty()) {
+      responder.send(invalid("Invalid member id in the request."));
       return;
     }
     ErrorCode error =
@@ -112,11 +116,13 @@ public final class ShareAcknowledgeHandler
   }
 
   private ShareAcknowledge.Response response(
-      ShareSessionRequestProcessor member, Map<SharePartitionKey, ErrorCode> outcomes) {
+      ShareSessionRequestProcessor member, Map<SharePartitionKey, AcknowledgeResult> outcomes) {
     CurrentLeaderHintCollector hints = member.newLeaderHints();
     Map<Uuid, List<ShareAcknowledge.Response.PartitionData>> topics = new LinkedHashMap<>();
     outcomes.forEach(
-        (key, error) -> {
+        (key, outcome) -> {
+          ErrorCode error = outcome.error();
+          int noLeader = error == ErrorCode.NOT_LEADER_OR_FOLLOWER ? -1 : 0;
           ClusterMetadataLookup.Leader leader = leader(hints, key, error);
           topics
               .computeIfAbsent(key.topicId(), id -> new ArrayList<>())
@@ -124,9 +130,9 @@ public final class ShareAcknowledgeHandler
                   new ShareAcknowledge.Response.PartitionData(
                       key.partition(),
                       error.code(),
-                      null,
+                      outcome.message(),
                       leader == null
-                          ? new ShareAcknowledge.Response.LeaderIdAndEpoch(0, 0)
+                          ? new ShareAcknowledge.Response.LeaderIdAndEpoch(noLeader, noLeader)
                           : new ShareAcknowledge.Response.LeaderIdAndEpoch(
                               leader.id(), leader.leaderEpoch())));
         });
@@ -154,5 +160,10 @@ public final class ShareAcknowledgeHandler
 
   private static ShareAcknowledge.Response errorResponse(ErrorCode error) {
     return new ShareAcknowledge.Response(0, error.code(), null, 0, List.of(), List.of());
+  }
+
+  private static ShareAcknowledge.Response invalid(String message) {
+    return new ShareAcknowledge.Response(
+        0, ErrorCode.INVALID_REQUEST.code(), message, 0, List.of(), List.of());
   }
 }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Handles ShareFetch: a share group member acquires records exclusively and acknowledges those it
@@ -30,6 +31,9 @@ import java.util.Map;
  */
 public final class ShareFetchHandler
     implements KafkaApiHandler<ShareFetch.Request, ShareFetch.Response> {
+  /** Delays the refusal of a session, because the Java client asks again without a backoff. */
+  private static final int SESSION_LIMIT_DELAY_MS = 500;
+
   private final LocalPartitionLookup partitions;
   private final SharePartitionManager sharePartitionManager;
   private final ShareSessionCache sessions;
@@ -64,12 +68,21 @@ public final class ShareFetchHandler
       KafkaRequestResponder<ShareFetch.Response> responder) {
     String groupId = request.groupId();
     String memberId = request.memberId();
-    if (groupId == null || memberId == null || (request.isRenewAck() && wantsRecords(request))) {
-      responder.send(errorResponse(ErrorCode.INVALID_REQUEST));
+    if (groupId == null) {
+      responder.send(invalid("Invalid group id in the request."));
       return;
     }
     if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
       responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED));
+      return;
+    }
+    if (memberId == null || memberId.isEmpty()) {
+      responder.send(invalid("Invalid member id in the request."));
+      return;
+    }
+    if (request.isRenewAck() && wantsRecords(request)) {
+      responder.send(
+          invalid("maxBytes, minBytes, maxRecords and maxWaitMs must be 0 if isRenewAck is true."));
       return;
     }
     ShareSessionRequestProcessor member =
@@ -78,6 +91,16 @@ public final class ShareFetchHandler
     Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements = new LinkedHashMap<>();
     ShareSessionCache.SessionResult sessionResult =
         openOrUpdateSession(member, request, acknowledgements);
+    if (sessionResult.error() == ErrorCode.SHARE_SESSION_LIMIT_REACHED) {
+      var unused =
+          context
+              .eventLoop()
+              .schedule(
+                  () -> responder.send(errorResponse(sessionResult.error())),
+                  Math.min(request.maxWaitMs(), SESSION_LIMIT_DELAY_MS),
+                  TimeUnit.MILLISECONDS);
+      return;
+    }
     if (sessionResult.error() != ErrorCode.NONE) {
       responder.send(errorResponse(sessionResult.error()));
       return;
@@ -169,5 +192,10 @@ public final class ShareFetchHandler
   /** Returns a response with only a top-level error. */
   private static ShareFetch.Response errorResponse(ErrorCode error) {
     return new ShareFetch.Response(0, error.code(), null, 0, List.of(), List.of());
+  }
+
+  private static ShareFetch.Response invalid(String message) {
+    return new ShareFetch.Response(
+        0, ErrorCode.INVALID_REQUEST.code(), message, 0, List.of(), List.of());
   }
 }

@@ -24,15 +24,13 @@ import org.jspecify.annotations.Nullable;
  * #response} passes them on. Owned by the request.
  */
 final class ShareFetchResponseBuilder {
-  private static final ShareFetch.Response.LeaderIdAndEpoch NO_LEADER =
-      new ShareFetch.Response.LeaderIdAndEpoch(0, 0);
 
   private record PartitionResult(@Nullable String topic, SharePartitionFetchResult fetchResult) {}
 
   private final CurrentLeaderHintCollector hints;
   private final int lockMs;
   private final Map<SharePartitionKey, PartitionResult> results = new LinkedHashMap<>();
-  private Map<SharePartitionKey, ErrorCode> acknowledgeResults = Map.of();
+  private Map<SharePartitionKey, AcknowledgeResult> acknowledgeResults = Map.of();
   private Collection<SharePartitionKey> alwaysIncluded = List.of();
   private long records;
   private long bytes;
@@ -46,7 +44,7 @@ final class ShareFetchResponseBuilder {
    * Sets the results of the member's acknowledgements. Their partitions are always included in the
    * response.
    */
-  void setAcknowledgeResults(Map<SharePartitionKey, ErrorCode> outcomes) {
+  void setAcknowledgeResults(Map<SharePartitionKey, AcknowledgeResult> outcomes) {
     acknowledgeResults = outcomes;
   }
 
@@ -130,14 +128,17 @@ final class ShareFetchResponseBuilder {
         fetchResult.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER && entry.topic != null
             ? hints.leader(entry.topic, key.partition())
             : null;
+    // Clients read the leader only with this error, and would take 0 for a broker's id.
+    int noLeader = fetchResult.error() == ErrorCode.NOT_LEADER_OR_FOLLOWER ? -1 : 0;
+    AcknowledgeResult acknowledged = acknowledgeResults.getOrDefault(key, AcknowledgeResult.NONE);
     return new ShareFetch.Response.PartitionData(
         key.partition(),
         fetchResult.error().code(),
         null,
-        acknowledgeResults.getOrDefault(key, ErrorCode.NONE).code(),
-        null,
+        acknowledged.error().code(),
+        acknowledged.message(),
         leader == null
-            ? NO_LEADER
+            ? new ShareFetch.Response.LeaderIdAndEpoch(noLeader, noLeader)
             : new ShareFetch.Response.LeaderIdAndEpoch(leader.id(), leader.leaderEpoch()),
         slice == null ? RecordsPayload.of(Unpooled.EMPTY_BUFFER) : new ZeroCopyFetchRecords(slice),
         fetchResult.acquired().stream()

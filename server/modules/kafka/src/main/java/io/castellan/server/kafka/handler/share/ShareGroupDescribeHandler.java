@@ -22,6 +22,7 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles ShareGroupDescribe: describes share groups and their members (KIP-932).
@@ -48,19 +49,21 @@ public final class ShareGroupDescribeHandler
         context,
         request.groupIds(),
         request.includeAuthorizedOperations(),
-        ShareGroupDescribeHandler::errorResult,
+        (groupId, error) -> errorResult(groupId, error, null),
         (groupId, operations, callback) ->
-            groups.submit(
+            groups.submitDescribe(
                 groupId,
-                false,
                 (group, nowMs, out) -> out.respond(callback, describe(context, group, operations)),
-                (error, isOtherType) -> callback.accept(errorResult(groupId, error))),
+                (error, message) -> callback.accept(errorResult(groupId, error, message))),
         all -> responder.send(new ShareGroupDescribe.Response(0, all)));
   }
 
   private DescribedGroup describe(RequestContext context, ShareGroup group, int operations) {
     if (!HeartbeatChecks.mayDescribe(context, group.subscribedTopics())) {
-      return errorResult(group.id(), ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+      return errorResult(
+          group.id(),
+          ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+          "The group has described topic(s) that the client is not authorized to describe.");
     }
     GroupDescription<ShareGroupMember, TopicIdPartition> description = group.describe();
     return new DescribedGroup(
@@ -92,10 +95,9 @@ public final class ShareGroupDescribeHandler
         new Assignment(assignment));
   }
 
-  private static DescribedGroup errorResult(String groupId, ErrorCode error) {
-    String state = error == ErrorCode.GROUP_ID_NOT_FOUND ? "Dead" : "";
-    String message = GroupRouter.message(groupId, error);
+  private static DescribedGroup errorResult(
+      String groupId, ErrorCode error, @Nullable String message) {
     return new DescribedGroup(
-        error.code(), message, groupId, state, 0, 0, "", List.of(), AuthorizedOperations.OMITTED);
+        error.code(), message, groupId, "", 0, 0, "", List.of(), AuthorizedOperations.OMITTED);
   }
 }

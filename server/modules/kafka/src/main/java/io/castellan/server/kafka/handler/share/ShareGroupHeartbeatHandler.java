@@ -62,17 +62,11 @@ public final class ShareGroupHeartbeatHandler
             context.connection().clientHost(),
             request.subscribedTopicNames());
     context.releaseFrame();
-    groups.submit(
+    groups.submitHeartbeat(
         request.groupId(),
-        request.memberEpoch() == MemberAssignment.JOIN_EPOCH,
+        request.memberEpoch(),
         (group, nowMs, out) -> group.heartbeat(heartbeat, respond, nowMs, out),
-        (error, isOtherType) -> {
-          String message =
-              error == ErrorCode.GROUP_ID_NOT_FOUND && request.memberEpoch() >= 0
-                  ? "Share group " + request.groupId() + " not found."
-                  : GroupRouter.message(request.groupId(), error);
-          respond.accept(HeartbeatResult.forError(new GroupException(error, message)));
-        });
+        refusal -> respond.accept(HeartbeatResult.forError(refusal)));
   }
 
   /** Validates the fields that do not depend on the group's state. */

@@ -132,13 +132,13 @@ final class ShareSessionRequestProcessor {
   void acknowledge(
       Map<SharePartitionKey, List<AcknowledgementBatch>> byPartition,
       boolean isRenewal,
-      Consumer<Map<SharePartitionKey, ErrorCode>> done) {
+      Consumer<Map<SharePartitionKey, AcknowledgeResult>> done) {
     if (byPartition.isEmpty()) {
       done.accept(Map.of());
       return;
     }
     List<SharePartitionKey> keys = List.copyOf(byPartition.keySet());
-    OrderedAsyncResultCollector<ErrorCode> outcomes =
+    OrderedAsyncResultCollector<AcknowledgeResult> outcomes =
         new OrderedAsyncResultCollector<>(
             keys.size(),
             errors ->
@@ -146,7 +146,7 @@ final class ShareSessionRequestProcessor {
                     .eventLoop()
                     .execute(
                         () -> {
-                          Map<SharePartitionKey, ErrorCode> byKey = new LinkedHashMap<>();
+                          Map<SharePartitionKey, AcknowledgeResult> byKey = new LinkedHashMap<>();
                           for (int i = 0; i < keys.size(); i++) {
                             byKey.put(keys.get(i), errors.get(i));
                           }
@@ -158,16 +158,20 @@ final class ShareSessionRequestProcessor {
       List<AcknowledgementBatch> acknowledgements = byPartition.getOrDefault(key, List.of());
       ResolvedPartition resolved = resolve(key);
       if (resolved.partition == null) {
-        outcomes.set(resultIndex, resolved.error);
+        outcomes.set(resultIndex, AcknowledgeResult.of(resolved.error));
       } else if (!AcknowledgementBatch.areValid(acknowledgements, isRenewal)) {
-        outcomes.set(resultIndex, ErrorCode.INVALID_REQUEST);
+        outcomes.set(resultIndex, AcknowledgeResult.of(ErrorCode.INVALID_REQUEST));
+      } else if (isRenewal
+          && !sharePartitionManager.config(groupId).renewEnabled()
+          && acknowledgements.stream().anyMatch(AcknowledgementBatch::renews)) {
+        outcomes.set(resultIndex, AcknowledgeResult.RENEWAL_DISABLED);
       } else {
         sharePartitionManager.acknowledge(
             key,
             resolved.partition,
             memberId,
             acknowledgements,
-            error -> outcomes.set(resultIndex, error));
+            error -> outcomes.set(resultIndex, AcknowledgeResult.of(error)));
       }
     }
   }

@@ -48,6 +48,11 @@ public record AcknowledgementBatch(long firstOffset, long lastOffset, List<Byte>
         && types.stream().allMatch(type -> type >= GAP && type <= (isRenewAck ? RENEW : REJECT));
   }
 
+  /** Returns whether the batch renews any acquisition lock. */
+  public boolean renews() {
+    return types.contains(RENEW);
+  }
+
   /** Returns the acknowledge type of one offset. */
   byte typeAt(long offset) {
     return types.get(types.size() == 1 ? 0 : (int) (offset - firstOffset));

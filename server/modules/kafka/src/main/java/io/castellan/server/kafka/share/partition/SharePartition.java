@@ -128,10 +128,6 @@ public final class SharePartition {
         callback.accept(ErrorCode.INVALID_RECORD_STATE);
         return;
       }
-      if (!currentConfig.renewEnabled() && batch.types().contains(AcknowledgementBatch.RENEW)) {
-        callback.accept(ErrorCode.INVALID_REQUEST);
-        return;
-      }
     }
     List<SharePartitionStateBatch> stateBatches = new ArrayList<>();
     for (AcknowledgementBatch batch : batches) {

@@ -199,11 +199,7 @@ final class CachedSharePartition {
     List<QueuedTask> queuedTasks = List.copyOf(waiting);
     waiting.clear();
     if (state == null) {
-      log.debug(
-          "Failed to read share partition state from the share coordinator sharePartition={}"
-              + " error={}",
-          key,
-          error);
+      logReadFailure(error);
       reject(queuedTasks, error);
       return;
     }
@@ -246,6 +242,18 @@ final class CachedSharePartition {
         initialState.startOffset());
     writeDeadLetters(fresh, handle);
     queuedTasks.forEach(queued -> run(handle, queued.task, queued.onError));
+  }
+
+  private void logReadFailure(ErrorCode error) {
+    if (error == ErrorCode.INVALID_REQUEST) {
+      log.warn(
+          "A share consumer gets no records from a partition for which its group has no state. If it is a member of the group, stop the members and reset the offsets with kafka-share-groups.sh sharePartition={}",
+          key);
+    } else if (error.isRetriable()) {
+      log.debug("Waiting for the share coordinator sharePartition={} error={}", key, error);
+    } else {
+      log.warn("Failed to load a share partition sharePartition={} error={}", key, error);
+    }
   }
 
   private long initialStartOffset(PartitionHandle handle) {

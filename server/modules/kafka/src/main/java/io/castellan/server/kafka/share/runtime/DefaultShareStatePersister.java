@@ -27,7 +27,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
   private final Supplier<ClusterImage> cluster;
   private final IntSupplier brokerId;
   private final PerBrokerClientCache<RemoteShareCoordinatorClient> clients;
-  private final Runnable createTopic;
+  private final Supplier<ErrorCode> createTopic;
 
   /**
    * Creates a persister that routes share partition state to the share coordinators.
@@ -35,14 +35,15 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
    * @param shards the share coordinator shards on this broker
    * @param cluster supplies the current partition leaders
    * @param clients the clients for other brokers
-   * @param createTopic requests the creation of {@code __share_group_state} without blocking
+   * @param createTopic requests the creation of {@code __share_group_state} without blocking, and
+   *     returns why it does not exist yet
    */
   public DefaultShareStatePersister(
       CoordinatorRouter<ShareCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       IntSupplier brokerId,
       PerBrokerClientCache<RemoteShareCoordinatorClient> clients,
-      Runnable createTopic) {
+      Supplier<ErrorCode> createTopic) {
     this.shards = shards;
     this.cluster = cluster;
     this.brokerId = brokerId;
@@ -62,8 +63,13 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
     ClusterImage image = cluster.get();
     TopicImage topic = image.topic(ShareGroupStateTopic.NAME);
     if (topic == null) {
-      createTopic.run();
-      onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+      // An image without topics is that of a broker that has yet to learn of the others.
+      boolean tooFewBrokers =
+          createTopic.get() == ErrorCode.INVALID_REPLICATION_FACTOR && !image.topics().isEmpty();
+      onError.accept(
+          tooFewBrokers
+              ? ErrorCode.INVALID_REPLICATION_FACTOR
+              : ErrorCode.COORDINATOR_NOT_AVAILABLE);
       return;
     }
     PartitionImage partition =
@@ -127,7 +133,10 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
         key,
         (shard, nowMs, out) -> shard.delete(key, callback, nowMs, out),
         client -> client.delete(key, callback),
-        callback);
+        // A topic that could never be created has no state to delete.
+        error ->
+            callback.accept(
+                error == ErrorCode.INVALID_REPLICATION_FACTOR ? ErrorCode.NONE : error));
   }
 
   @Override

@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
 public final class SharePartitionManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SharePartitionManager.class);
 
+  /** How often a waiting fetch asks a share coordinator that is unavailable. */
+  private static final int RELOAD_DELAY_MS = 200;
+
   private final LaneGroup lanes;
   private final ShareStatePersister persister;
   private final DeadLetterWriter deadLetters;
@@ -145,7 +148,12 @@ public final class SharePartitionManager implements AutoCloseable {
                   }
                   callback.accept(result);
                 },
-                error -> callback.accept(SharePartitionFetchResult.empty(toFetchError(error)))));
+                error -> {
+                  if (ShareStatePersister.isUnavailable(error)) {
+                    var unused = lane(key).schedule(RELOAD_DELAY_MS, waiter::wake);
+                  }
+                  callback.accept(SharePartitionFetchResult.empty(toFetchError(error)));
+                }));
   }
 
   /**
@@ -217,13 +225,14 @@ public final class SharePartitionManager implements AutoCloseable {
   /**
    * Converts an internal error into the error code of a ShareFetch response. If the share
    * coordinator is unavailable or the share partition is not initialized, the client gets an empty
-   * response without an error.
+   * response without an error. The Java client knows only these codes.
    */
   private static ErrorCode toFetchError(ErrorCode error) {
     return switch (error) {
       case NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR, UNKNOWN_TOPIC_OR_PARTITION -> error;
       case FENCED_LEADER_EPOCH -> ErrorCode.NOT_LEADER_OR_FOLLOWER;
-      default -> ErrorCode.NONE;
+      case INVALID_REQUEST, INVALID_REPLICATION_FACTOR -> ErrorCode.NONE;
+      default -> error.isRetriable() ? ErrorCode.NONE : ErrorCode.UNKNOWN_SERVER_ERROR;
     };
   }
 

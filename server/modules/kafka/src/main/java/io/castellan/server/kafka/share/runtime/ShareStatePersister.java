@@ -14,9 +14,17 @@ import org.jspecify.annotations.Nullable;
  * Access to the share coordinators, local or remote. Thread-safe; each callback runs once, on any
  * thread. See {@link ShareCoordinatorShard} for the results. Any call may also fail with the
  * retriable errors {@code NOT_COORDINATOR}, {@code COORDINATOR_NOT_AVAILABLE} or {@code
- * COORDINATOR_LOAD_IN_PROGRESS}.
+ * COORDINATOR_LOAD_IN_PROGRESS}, or with {@code INVALID_REPLICATION_FACTOR} if the cluster has too
+ * few brokers to create the state topic.
  */
 public interface ShareStatePersister {
+  /** Returns whether the error means that the coordinator cannot be reached at the moment. */
+  static boolean isUnavailable(ErrorCode error) {
+    return error == ErrorCode.NOT_COORDINATOR
+        || error == ErrorCode.COORDINATOR_NOT_AVAILABLE
+        || error == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+  }
+
   /** Reads a share partition's state; see {@link ShareCoordinatorShard#read}. */
   void read(
       SharePartitionKey key,

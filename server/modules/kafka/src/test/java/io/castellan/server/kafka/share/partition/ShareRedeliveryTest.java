@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -112,7 +113,7 @@ class ShareRedeliveryTest {
 
   /** Returns the longest prefix of the available records that the invariants allow. */
   private Map<Long, Integer> predict(
-      TreeMap<Long, Integer> available,
+      SortedMap<Long, Integer> available,
       List<InFlightBatch> batchOf,
       int maxRecords,
       boolean strict) {

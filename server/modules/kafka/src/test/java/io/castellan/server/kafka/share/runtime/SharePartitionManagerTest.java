@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
+import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig.AutoOffsetReset;
@@ -20,7 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,7 @@ class SharePartitionManagerTest {
   @TempDir Path dir;
   private PartitionLeaderFixture broker;
   private SharePartitionManager manager;
+  private volatile ErrorCode readError = ErrorCode.NONE;
   private volatile AutoOffsetReset reset = new AutoOffsetReset.Earliest();
 
   @BeforeEach
@@ -48,7 +52,19 @@ class SharePartitionManagerTest {
     manager =
         new SharePartitionManager(
             PartitionLeaderFixture.lanes("share"),
-            new NoOpShareStatePersister(),
+            new NoOpShareStatePersister() {
+              @Override
+              public void read(
+                  SharePartitionKey key,
+                  int leaderEpoch,
+                  BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback) {
+                if (readError == ErrorCode.NONE) {
+                  super.read(key, leaderEpoch, callback);
+                } else {
+                  callback.accept(readError, null);
+                }
+              }
+            },
             (key, from, records, done) -> done.run(),
             group -> new SharePartitionConfig(60_000, MAX_LOCKS, 5, true, false, reset));
   }
@@ -209,5 +225,18 @@ class SharePartitionManagerTest {
     acknowledge(partition, "a", 0, ACCEPT);
 
     assertEquals(10, woken.get());
+  }
+
+  @Test
+  void fetchWaitsForALoadingCoordinatorButReportsOneThatRefuses() throws Exception {
+    PartitionHandle partition = broker.lead(0, 1);
+    CompletableFuture<Boolean> woken = new CompletableFuture<>();
+    ShareFetchWaiter waiter = new ShareFetchWaiter(() -> woken.complete(true));
+    readError = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+    assertEquals(ErrorCode.NONE, fetch(partition, "a", waiter).error());
+    await(woken);
+
+    readError = ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
+    assertEquals(ErrorCode.UNKNOWN_SERVER_ERROR, fetch(partition, "a", waiter).error());
   }
 }

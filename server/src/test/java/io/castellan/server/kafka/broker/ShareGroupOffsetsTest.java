@@ -1,0 +1,168 @@
+package io.castellan.server.kafka.broker;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
+import io.castellan.testing.Await;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidRecordStateException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests a share group's offsets and acknowledgements on a log with one committed transaction. */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class ShareGroupOffsetsTest {
+  private static final TopicPartition PARTITION = new TopicPartition("t", 0);
+  private static SingleBrokerTestCluster broker;
+  private static Admin admin;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    broker =
+        new SingleBrokerTestCluster(
+            dir,
+            Map.of(
+                "transaction.state.log.replication.factor", "1",
+                "transaction.state.log.min.isr", "1",
+                "transaction.state.log.num.partitions", "1",
+                "share.coordinator.state.topic.replication.factor", "1",
+                "share.coordinator.state.topic.min.isr", "1",
+                "share.coordinator.state.topic.num.partitions", "1"));
+    admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
+    admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
+    try (var producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", broker.bootstrap(), "transactional.id", "x"),
+            new StringSerializer(),
+            new StringSerializer())) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("t", "v")).get();
+      producer.commitTransaction();
+    }
+  }
+
+  @AfterAll
+  static void stop() throws Exception {
+    admin.close();
+    broker.close();
+  }
+
+  @Test
+  @Order(1)
+  void firstAlterWaitsForTheStateTopic() throws Exception {
+    assertNull(offset("first"), "a group that does not exist has no offset");
+    int port = Integer.parseInt(broker.bootstrap().split(":", 2)[1]);
+    var topic =
+        new AlterShareGroupOffsets.Request.Topic(
+            "t", List.of(new AlterShareGroupOffsets.Request.Partition(0, 1)));
+    // The admin client would hide a retriable error.
+    try (var client =
+        new RawKafkaClient(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
+      var response =
+          client.sendAndReceive(
+              AlterShareGroupOffsets.Response.class,
+              ApiKey.ALTER_SHARE_GROUP_OFFSETS,
+              0,
+              new AlterShareGroupOffsets.Request("first", List.of(topic)));
+      assertEquals(0, response.errorCode());
+    }
+    assertEquals(1, requireNonNull(offset("first")).startOffset());
+  }
+
+  @Test
+  void transactionMarkerLeavesNoLag() throws Exception {
+    try (var member = member("marker", "implicit", 1)) {
+      Await.strictly(
+          () -> {
+            member.poll(Duration.ofMillis(50));
+            SharePartitionOffsetInfo offset = requireNonNull(offset("marker"));
+            return offset.lag().equals(Optional.of(0L));
+          });
+    }
+  }
+
+  @Test
+  void renewalIsRefusedIfTheGroupDisablesIt() throws Exception {
+    var group = new ConfigResource(ConfigResource.Type.GROUP, "renew");
+    var off = new ConfigEntry("share.renew.acknowledge.enable", "false");
+    admin
+        .incrementalAlterConfigs(
+            Map.of(group, List.of(new AlterConfigOp(off, AlterConfigOp.OpType.SET))))
+        .all()
+        .get();
+    Await.strictly(
+        () ->
+            admin.describeConfigs(List.of(group)).all().get().values().stream()
+                .allMatch(config -> config.get(off.name()).value().equals(off.value())));
+    try (var member = member("renew", "explicit", 0)) {
+      Await.strictly(
+          () -> {
+            var records = member.poll(Duration.ofMillis(50));
+            records.forEach(record -> member.acknowledge(record, AcknowledgeType.RENEW));
+            return !records.isEmpty();
+          });
+      var failure = member.commitSync().values().iterator().next().orElseThrow();
+      assertInstanceOf(InvalidRecordStateException.class, failure);
+    }
+  }
+
+  private static KafkaShareConsumer<String, String> member(String group, String mode, long start)
+      throws Exception {
+    admin.alterShareGroupOffsets(group, Map.of(PARTITION, start)).all().get();
+    var member =
+        new KafkaShareConsumer<>(
+            Map.of(
+                "bootstrap.servers",
+                broker.bootstrap(),
+                "group.id",
+                group,
+                "share.acknowledgement.mode",
+                mode,
+                "fetch.max.wait.ms",
+                "50"),
+            new StringDeserializer(),
+            new StringDeserializer());
+    member.subscribe(List.of("t"));
+    return member;
+  }
+
+  private static @Nullable SharePartitionOffsetInfo offset(String group) throws Exception {
+    var spec = new ListShareGroupOffsetsSpec().topicPartitions(List.of(PARTITION));
+    return admin
+        .listShareGroupOffsets(Map.of(group, spec))
+        .partitionsToOffsetInfo(group)
+        .get()
+        .get(PARTITION);
+  }
+}
