@@ -56,7 +56,8 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
   }
 
   /** Reads {@code count} tagged fields into {@code values}, skipping unknown tags. */
-  static void readTags(MessageSchema schema, @Nullable Object[] values, int count, WireReader in) {
+  private static void readTags(
+      MessageSchema schema, @Nullable Object[] values, int count, WireReader in) {
     for (int left = count; left != 0; left--) {
       int tag = in.readUnsignedVarint();
       int size = in.readTagSize();

@@ -24,6 +24,7 @@ import java.util.List;
 final class MessageCodecCompiler {
 
   private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
+  private static final MethodType READ = methodType(Object.class, WireReader.class);
   private static final MethodType STEP = methodType(void.class, Object.class, WireWriter.class);
 
   private MessageCodecCompiler() {}
@@ -34,7 +35,7 @@ final class MessageCodecCompiler {
    */
   static MethodHandle reader(MessageSchema schema) {
     try {
-      return structReader(schema).asType(methodType(Object.class, WireReader.class));
+      return structReader(schema).asType(READ);
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(schema + ": failed to compile the reader", e);
     }
@@ -71,12 +72,7 @@ final class MessageCodecCompiler {
     build = extractTaggedFields(schema, build);
     int fixedCount = schema.fixed().size();
     if (!schema.tagged().isEmpty()) {
-      MethodHandle tags =
-          helperMethod(
-              "readTags", Object[].class, MessageSchema.class, Object[].class, WireReader.class);
-      build =
-          MethodHandles.foldArguments(
-              build, fixedCount, MethodHandles.insertArguments(tags, 0, schema, schema.defaults()));
+      build = MethodHandles.foldArguments(build, fixedCount, tagReader(schema));
     } else if (schema.flexible()) {
       build =
           MethodHandles.foldArguments(
@@ -86,6 +82,22 @@ final class MessageCodecCompiler {
       build = MethodHandles.foldArguments(build, i, fieldReader(schema, schema.fixed().get(i)));
     }
     return build;
+  }
+
+  private static MethodHandle tagReader(MessageSchema schema) throws ReflectiveOperationException {
+    MethodHandle[] readers = new MethodHandle[schema.fields().size()];
+    for (FieldSchema field : schema.tagged()) {
+      readers[field.index()] = fieldReader(schema, field).asType(READ);
+    }
+    MethodHandle tags =
+        helperMethod(
+            "readTags",
+            Object[].class,
+            MessageSchema.class,
+            MethodHandle[].class,
+            Object[].class,
+            WireReader.class);
+    return MethodHandles.insertArguments(tags, 0, schema, readers, schema.defaults());
   }
 
   private static MethodHandle extractTaggedFields(MessageSchema schema, MethodHandle build)
@@ -124,7 +136,13 @@ final class MessageCodecCompiler {
    */
   private static MethodHandle fieldReader(MessageSchema schema, FieldSchema field)
       throws ReflectiveOperationException {
-    MethodHandle read = valueReader(field.type(), field.nullable(), schema.flexible());
+    MethodHandle read = valueReader(field.type(), schema.flexible());
+    if (field.nullable() && field.type() instanceof FieldType.Struct) {
+      MethodHandle nullable =
+          helperMethod(
+              "readNullable", Object.class, MethodHandle.class, boolean.class, WireReader.class);
+      read = MethodHandles.insertArguments(nullable, 0, read.asType(READ), field.isTagged());
+    }
     Class<?> type = field.accessor().getReturnType();
     if (!type.isPrimitive() && !field.nullable()) {
       MethodHandle required = helperMethod("required", Object.class, Object.class);
@@ -135,16 +153,14 @@ final class MessageCodecCompiler {
     return read.asType(methodType(type, WireReader.class));
   }
 
-  private static MethodHandle valueReader(FieldType type, boolean nullable, boolean compact)
+  private static MethodHandle valueReader(FieldType type, boolean compact)
       throws ReflectiveOperationException {
     if (type instanceof FieldType.ArrayOf array) {
       if (array.element() == FieldType.Scalar.INT32) {
         MethodHandle ints = helperMethod("readInts", List.class, boolean.class, WireReader.class);
         return MethodHandles.insertArguments(ints, 0, compact);
       }
-      MethodHandle element =
-          valueReader(array.element(), false, compact)
-              .asType(methodType(Object.class, WireReader.class));
+      MethodHandle element = valueReader(array.element(), compact).asType(READ);
       MethodHandle list =
           helperMethod(
               "readList",
@@ -157,15 +173,7 @@ final class MessageCodecCompiler {
           list, 0, element, array.element().leastBytes(compact), compact);
     }
     if (type instanceof FieldType.Struct struct) {
-      MethodHandle read = structReader(struct.schema());
-      if (!nullable) {
-        return read;
-      }
-      MethodHandle nullableHandle =
-          helperMethod("readNullable", Object.class, MethodHandle.class, WireReader.class);
-      return MethodHandles.insertArguments(
-              nullableHandle, 0, read.asType(methodType(Object.class, WireReader.class)))
-          .asType(read.type());
+      return structReader(struct.schema());
     }
     return switch ((FieldType.Scalar) type) {
       case BOOLEAN -> readMethod("readBoolean", boolean.class);

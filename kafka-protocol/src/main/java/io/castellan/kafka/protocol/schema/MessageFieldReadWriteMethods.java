@@ -49,8 +49,10 @@ final class MessageFieldReadWriteMethods {
     return Collections.unmodifiableList(Arrays.asList(values));
   }
 
-  static @Nullable Object readNullable(MethodHandle struct, WireReader in) throws Throwable {
-    return in.readByte() < 0 ? null : (Object) struct.invokeExact(in);
+  static @Nullable Object readNullable(MethodHandle struct, boolean tagged, WireReader in)
+      throws Throwable {
+    boolean isNull = tagged ? in.readUnsignedVarint() == 0 : in.readByte() < 0;
+    return isNull ? null : (Object) struct.invokeExact(in);
   }
 
   static Object required(@Nullable Object value) {
@@ -73,13 +75,26 @@ final class MessageFieldReadWriteMethods {
    * because it may be the shared {@code defaults} array.
    */
   static @Nullable Object[] readTags(
-      MessageSchema schema, @Nullable Object[] defaults, WireReader in) {
+      MessageSchema schema, MethodHandle[] readers, @Nullable Object[] defaults, WireReader in)
+      throws Throwable {
     int tags = in.readUnsignedVarint();
     if (tags == 0) {
       return defaults;
     }
     @Nullable Object[] values = defaults.clone();
-    InterpretedMessageCodec.readTags(schema, values, tags, in);
+    for (; tags != 0; tags--) {
+      FieldSchema field = schema.tagged(in.readUnsignedVarint());
+      int size = in.readTagSize();
+      int end = in.position() + size;
+      if (field == null) {
+        in.skip(size);
+      } else {
+        values[field.index()] = (Object) readers[field.index()].invokeExact(in);
+      }
+      if (in.position() != end) {
+        throw new DecodeException("wrong tagged field size");
+      }
+    }
     return values;
   }
 
