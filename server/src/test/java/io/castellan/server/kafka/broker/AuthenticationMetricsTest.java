@@ -1,12 +1,21 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.message.SaslAuthenticate;
+import io.castellan.kafka.protocol.message.SaslHandshake;
+import io.castellan.server.auth.PlainSaslMechanism;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -22,22 +31,65 @@ class AuthenticationMetricsTest {
 
   private final int saslPort = FreePorts.free();
 
+  private SingleBrokerTestCluster start(Path dir, int sessionMs) throws Exception {
+    return new SingleBrokerTestCluster(
+        dir,
+        Map.of(
+            "listeners",
+            "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:" + saslPort,
+            "sasl.enabled.mechanisms",
+            "PLAIN",
+            "connections.max.reauth.ms",
+            String.valueOf(sessionMs),
+            "listener.name.sasl_plaintext.plain.sasl.jaas.config",
+            LOGIN_MODULE + "user_alice=\"right\";"));
+  }
+
   @Test
   void countsSuccessfulAndFailedAuthenticationsPerListener(@TempDir Path dir) throws Exception {
-    Map<String, String> config =
-        Map.of(
-            "listeners", "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:" + saslPort,
-            "sasl.enabled.mechanisms", "PLAIN",
-            "listener.name.sasl_plaintext.plain.sasl.jaas.config",
-                LOGIN_MODULE + "user_alice=\"right\";");
-    try (SingleBrokerTestCluster cluster = new SingleBrokerTestCluster(dir, config)) {
+    try (SingleBrokerTestCluster cluster = start(dir, 0)) {
       describeCluster("right");
-      assertTrue(count(cluster, "successful") >= 1);
-      assertEquals(0, count(cluster, "failed"));
+      assertTrue(count(cluster, "successful_authentication_total") >= 1);
+      assertEquals(0, count(cluster, "failed_authentication_total"));
 
       assertThrows(ExecutionException.class, () -> describeCluster("wrong"));
-      Await.strictly(() -> count(cluster, "failed") >= 1);
+      Await.strictly(() -> count(cluster, "failed_authentication_total") >= 1);
     }
+  }
+
+  @Test
+  void countsRenewedAndExpiredSessions(@TempDir Path dir) throws Exception {
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), saslPort);
+    try (SingleBrokerTestCluster cluster = start(dir, 1);
+        RawKafkaClient expiring = new RawKafkaClient(address);
+        RawKafkaClient renewing = new RawKafkaClient(address)) {
+      logIn(expiring, "right");
+      for (String password : List.of("right", "right", "wrong")) {
+        logIn(renewing, password);
+      }
+      Await.strictly(() -> count(cluster, "failed_reauthentication_total") == 1);
+      assertEquals(1, count(cluster, "successful_reauthentication_total"));
+      assertEquals(2, count(cluster, "successful_authentication_total"));
+
+      // The delay of the failed login has outlasted the other session.
+      Throwable closed = assertThrows(AssertionError.class, () -> sendPassword(expiring, "right"));
+      assertInstanceOf(IOException.class, closed.getCause());
+      assertEquals(1, count(cluster, "expired_connections_killed_count"));
+    }
+  }
+
+  private static void logIn(RawKafkaClient client, String password) throws IOException {
+    client.sendAndReceive(
+        SaslHandshake.Response.class, ApiKey.SASL_HANDSHAKE, 1, new SaslHandshake.Request("PLAIN"));
+    sendPassword(client, password);
+  }
+
+  private static void sendPassword(RawKafkaClient client, String password) throws IOException {
+    client.sendAndReceive(
+        SaslAuthenticate.Response.class,
+        ApiKey.SASL_AUTHENTICATE,
+        1,
+        new SaslAuthenticate.Request(Bytes.wrap(PlainSaslMechanism.token("alice", password))));
   }
 
   private void describeCluster(String password) throws Exception {
@@ -56,8 +108,8 @@ class AuthenticationMetricsTest {
     }
   }
 
-  private static double count(SingleBrokerTestCluster cluster, String outcome) {
-    String name = "kafka_server_socket_server_metrics_" + outcome + "_authentication_total";
+  private static double count(SingleBrokerTestCluster cluster, String metric) {
+    String name = "kafka_server_socket_server_metrics_" + metric;
     return PrometheusSample.scrape(List.of(cluster.brokerMetrics())).stream()
         .filter(
             sample ->

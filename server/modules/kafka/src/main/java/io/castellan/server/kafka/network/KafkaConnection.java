@@ -142,7 +142,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     this.socketMetrics = listenerContext.metrics().processor(identity().listenerName(), eventLoop);
     socketMetrics.opened.increment();
     socketMetrics.responseQueues.add(responses);
-    authenticator.onAuthenticated(socketMetrics.authenticated::increment);
+    authenticator.onAuthenticated(
+        () ->
+            (authenticator.isReauthentication()
+                    ? socketMetrics.reauthenticated
+                    : socketMetrics.authenticated)
+                .increment());
     this.startupQueue = startupGate.isOpen() ? null : new BrokerStartupRequestQueue();
     backpressure.expectResponsesWhile(() -> startupQueue != null && !startupQueue.isEmpty());
   }
@@ -209,6 +214,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       frame.release();
       if (authenticator.isExchangingTokens()) {
         tryRefuse(ctx, header, ErrorCode.ILLEGAL_SASL_STATE);
+      } else if (authenticator.isComplete() && authenticator.isSessionExpired()) {
+        socketMetrics.expired.increment();
       }
       closeWithReason(rejectionReason);
       return;
@@ -624,6 +631,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     socketMetrics.responseQueues.remove(responses);
     if (authenticator.hasFailed()) {
       socketMetrics.authenticationFailures.increment();
+      if (authenticator.isReauthentication()) {
+        socketMetrics.reauthenticationFailures.increment();
+      }
     }
     responses.onInactive();
     authenticator.close();

@@ -103,9 +103,14 @@ public final class KafkaConnectionAuthenticator {
     state = State.FAILED;
   }
 
-  /** Sets what to run when the client first authenticates with TLS or SASL. */
+  /** Sets what to run each time that the client authenticates with TLS or SASL. */
   void onAuthenticated(Runnable action) {
     onAuthenticated = action;
+  }
+
+  /** Returns whether the latest SASL handshake was to renew a session. */
+  boolean isReauthentication() {
+    return reauthenticating;
   }
 
   /** Returns whether the client tried to authenticate and failed. */
@@ -132,7 +137,7 @@ public final class KafkaConnectionAuthenticator {
     };
   }
 
-  private boolean isSessionExpired() {
+  boolean isSessionExpired() {
     return expiresMs != Long.MAX_VALUE && clock.monotonicMs() > expiresMs;
   }
 
@@ -296,9 +301,7 @@ public final class KafkaConnectionAuthenticator {
     close();
     identity = identity.withPrincipal(principal);
     state = State.COMPLETE;
-    if (!reauthenticating) {
-      onAuthenticated.run();
-    }
+    onAuthenticated.run();
   }
 
   /** Returns whether the client is authenticated. */

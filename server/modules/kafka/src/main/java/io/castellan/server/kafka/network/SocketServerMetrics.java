@@ -39,6 +39,9 @@ public final class SocketServerMetrics {
     final LongAdder outgoingBytes = new LongAdder();
     final LongAdder authenticated = new LongAdder();
     final LongAdder authenticationFailures = new LongAdder();
+    final LongAdder reauthenticated = new LongAdder();
+    final LongAdder reauthenticationFailures = new LongAdder();
+    final LongAdder expired = new LongAdder();
     final Set<ResponseQueue> responseQueues = ConcurrentHashMap.newKeySet();
 
     private Processor(String listener, int id) {
@@ -152,6 +155,24 @@ public final class SocketServerMetrics {
             "Connections that failed the TLS handshake or SASL authentication"),
         "",
         p -> p.authenticationFailures.sum());
+    each.counter(
+        type.attribute("successful-reauthentication-total", "SASL sessions that were renewed"),
+        "",
+        p -> p.reauthenticated.sum());
+    each.counter(
+        type.attribute(
+            "failed-reauthentication-total",
+            "Failed authentications that were to renew a SASL session"),
+        "",
+        p -> p.reauthenticationFailures.sum());
+    String expiredHelp = "Connections closed for a request after their SASL session expired";
+    each.gauge(
+        type.attribute("expired-connections-killed-count", expiredHelp),
+        p -> p.expired.doubleValue());
+    registry.gauge(
+        new MBeanNamePrefix("kafka.network", "SocketServer")
+            .metric("ExpiredConnectionsKilledCount", expiredHelp),
+        () -> processors.values().stream().mapToDouble(p -> p.expired.doubleValue()).sum());
 
     String help = "Open connections by client software, as the clients report it";
     registry
