@@ -27,6 +27,8 @@ public final class RabbitWording {
           "The cluster has not assigned this log to the node, so it is neither served nor trimmed. If all nodes and queues are running and its messages are not needed, stop the node and delete the directory";
       case RETENTION_BLOCKED ->
           "A stream's max-age is blocked by a timestamp in the future. Check the nodes' clocks. A policy with max-length-bytes still deletes its oldest messages";
+      case SEGMENT_DAMAGED ->
+          "A file of a stream is damaged, and its consumers cannot get past it. Check the disk, and move the file out of the data directory while the node runs. If another node has an up-to-date copy, the messages are then fetched from it; otherwise those in the file are given up";
       case SEGMENT_DELETED ->
           "Segment was deleted while the server was running; this replica has lost its messages. To free disk space, purge queues or limit streams instead";
       case OUT_OF_DESCRIPTORS ->

@@ -17,6 +17,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -28,6 +31,7 @@ import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.config.ConfigResource;
@@ -197,14 +201,29 @@ class TieredStorageTest {
 
     try (KafkaConsumer<String, String> consumer = consumer(partition, tail)) {
       List<String> values = new ArrayList<>();
+      Set<String> errors = new TreeSet<>();
+      Callable<Integer> poll =
+          () -> {
+            try {
+              poll(consumer, values);
+            } catch (KafkaException e) {
+              errors.add(String.valueOf(e.getMessage()));
+            }
+            return values.size();
+          };
       Await.strictly(
           () ->
-              poll(consumer, values).size() == 2
+              poll.call() == 2
+                  && !errors.isEmpty()
                   && String.valueOf(cluster.tieringProblem())
                       .contains(object.getFileName().toString()));
+      assertEquals(
+          Set.of(
+              "Encountered corrupt message when fetching offset 1 for topic-partition missing-0"),
+          errors);
       assertEquals(1, consumer.position(partition));
       Files.move(away, object);
-      Await.strictly(() -> poll(consumer, values).size() == 4);
+      Await.strictly(() -> poll.call() == 4);
       assertEquals(List.of("0", "0", "1", "2"), values);
     }
   }

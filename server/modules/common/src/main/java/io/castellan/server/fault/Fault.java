@@ -24,6 +24,8 @@ public enum Fault {
       "No controller has assigned this log to the broker, so it is not served and retention does not apply. If kafka-topics.sh --describe no longer shows this replica (for example, because ZooKeeper lost its data) and its records are not needed, stop the broker and delete the directory"),
   RETENTION_BLOCKED(
       "Retention by time is blocked by a record timestamp in the future. Fix the producer; message.timestamp.after.max.ms rejects such records. Once no record before nextSegmentOffset is needed, however recent, delete them with kafka-delete-records.sh, or set retention.bytes"),
+  SEGMENT_DAMAGED(
+      "A segment is damaged, and its readers get CORRUPT_MESSAGE. Check the disk, and move the file out of the log directory while the broker runs. If another replica is in sync, the records are then fetched from it; otherwise those in the file are given up"),
   SEGMENT_DELETED(
       "Segment was deleted while the server was running; this replica has lost its records. Use retention or kafka-delete-records.sh to free disk space"),
 

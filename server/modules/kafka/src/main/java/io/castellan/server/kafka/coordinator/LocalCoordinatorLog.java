@@ -119,7 +119,11 @@ public final class LocalCoordinatorLog implements CoordinatorLog {
         offset = next;
       }
       return ErrorCode.NONE;
-    } catch (IOException | InvalidRecordException | StorageException e) {
+    } catch (StorageException e) {
+      // The runtime retries in either case, and so loads the log once it has been repaired.
+      handle.onReadFailure(view, e);
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    } catch (IOException | InvalidRecordException e) {
       log.error(
           "Failed to read the coordinator log; check the log directory for disk errors topic={}"
               + " partition={}",

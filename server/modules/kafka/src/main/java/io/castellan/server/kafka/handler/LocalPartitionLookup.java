@@ -60,6 +60,19 @@ public final class LocalPartitionLookup {
             : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   }
 
+  /**
+   * Returns the error of a failed lookup for a client that has named its leader epoch. A follower
+   * checks that first, so that the client learns which of them is out of date (KIP-320).
+   */
+  public ErrorCode errorInEpoch(Result failed, String topic, int partition, int leaderEpoch) {
+    PartitionHandle found = registry.find(topic, partition);
+    ErrorCode error =
+        found != null && found.role().isFollower()
+            ? found.role().checkLeaderEpoch(leaderEpoch)
+            : ErrorCode.NONE;
+    return error == ErrorCode.NONE ? failed.error() : error;
+  }
+
   /** Returns the traffic counters that a request for this topic updates. */
   public BrokerTopicMetrics metrics(@Nullable String topic) {
     return registry.topicStats().topic(topic);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param error {@code NONE}, {@code OFFSET_OUT_OF_RANGE}, {@code NOT_LEADER_OR_FOLLOWER} if the log
  *     is closed, {@code OFFSET_MOVED_TO_TIERED_STORAGE} if a replica asks for records that are only
- *     remote, or {@code UNKNOWN_SERVER_ERROR} if the remote store has failed
+ *     remote, or {@link RemoteLog#errorOf} if the remote store has failed
  * @param slice the batches, which the caller must release, or null if there are no visible records
  *     at the offset
  * @param pending set if the batches are still being downloaded

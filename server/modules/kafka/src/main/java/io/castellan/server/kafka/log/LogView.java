@@ -13,6 +13,7 @@ import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.SegmentFileMissingException;
 import io.castellan.server.kafka.log.segment.SegmentTimestampSearch;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
+import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -58,6 +59,9 @@ public final class LogView {
   private final List<LeaderEpochFileCache.Entry> leaderEpochs;
   private final @Nullable RemoteLog remote;
   private final Supplier<LogView> latestView;
+
+  /** Set on the latest view while the log shortens a file, before it publishes the next view. */
+  volatile boolean truncating;
 
   /**
    * Takes a snapshot of a log. Runs on the log's lane, and no appends may be queued for writing.
@@ -151,6 +155,12 @@ public final class LogView {
    */
   public boolean isTruncatedSince() {
     return latestView.get().truncationCount != truncationCount;
+  }
+
+  /** Returns true if a truncation, even one that is still running, can explain a failed read. */
+  boolean mayBeTruncated() {
+    LogView latest = latestView.get();
+    return latest.truncating || latest.truncationCount != truncationCount;
   }
 
   /**
@@ -290,10 +300,13 @@ public final class LogView {
       try {
         int from = mayBlock ? scanStartPosition(i, offset) : scanStartPositionIfCached(i, offset);
         if (from == PageCacheEstimator.UNKNOWN
-            || (!mayBlock && (isUnverified(segment, from) || !isLimitCached(i, limit)))) {
+            || (!mayBlock
+                && (segment.hasFailedRead()
+                    || isUnverified(segment, from)
+                    || !isLimitCached(i, limit)))) {
           return null;
         }
-        slice = slice(i, from, offset, maxBytes, limit, minOneBatch);
+        slice = slice(i, from, offset, maxBytes, limit, minOneBatch, mayBlock);
       } finally {
         if (slice == null) {
           segment.release();
@@ -373,16 +386,25 @@ public final class LogView {
   }
 
   private @Nullable LogSegmentSlice slice(
-      int index, int from, long offset, int maxBytes, long limit, boolean minOneBatch) {
+      int index,
+      int from,
+      long offset,
+      int maxBytes,
+      long limit,
+      boolean minOneBatch,
+      boolean mayBlock) {
     LogSegment segment = segments[index];
     int until = positionOf(limit, index);
     int position = from;
     int firstBatchBytes = 0;
+    long firstBatchOffset = -1;
+    boolean isFresh = segment.pageCache().isRecentlyWritten(from, until);
     // Look up the file position of the first batch to read. The lookup is skipped for a read of the
     // most recent append that fits in maxBytes, because that append's position is already known.
     if (from >= until
         || !isInLastAppend(index, offset)
         || offset > lastAppendOffset
+        || !isFresh
         || maxBytes < until - from) {
       SegmentBatchHeaderCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {
@@ -390,6 +412,7 @@ public final class LogView {
       }
       position = cursor.position();
       firstBatchBytes = cursor.sizeInBytes();
+      firstBatchOffset = cursor.lastOffset();
     }
     int size = Math.min(maxBytes, until - position);
     if (size < firstBatchBytes) {
@@ -400,6 +423,19 @@ public final class LogView {
     PostRecoverySegmentCrcCheck pending = segment.verification();
     if (pending != null) {
       size = pending.validBytes(position, size);
+    }
+    if (isAtOrAfterEnd(index, firstBatchOffset)) {
+      throw StorageException.corrupt(
+          segment.path(), position, "the batch's offset is beyond the segment");
+    }
+    // If sendfile met the end of a shortened file, it could only close the connection. Asking an
+    // active segment for its size waits for a write in progress.
+    if (index < segments.length - 1 || (mayBlock && (!isFresh || segment.hasFailedRead()))) {
+      int available = segment.bytesOnDisk() - position;
+      if (available < Math.max(firstBatchBytes, 1)) {
+        throw StorageException.corrupt(segment.path(), position, "the file ends within the batch");
+      }
+      size = Math.min(size, available);
     }
     segment.ensureOpen();
     return new LogSegmentSlice(new LocalSliceSource(this, segment), position, size);
@@ -527,8 +563,13 @@ public final class LogView {
     }
     try {
       boolean active = index == segments.length - 1;
-      return SegmentTimestampSearch.find(
-          segment, timestamp, fromOffset, active ? activeBytes : segment.sizeInBytes());
+      TimestampAndOffset found =
+          SegmentTimestampSearch.find(
+              segment, timestamp, fromOffset, active ? activeBytes : segment.sizeInBytes());
+      if (found != null && isAtOrAfterEnd(index, found.offset())) {
+        throw StorageException.corrupt(segment.path(), "a batch's offset is beyond the segment");
+      }
+      return found;
     } finally {
       segment.release();
     }

@@ -909,6 +909,7 @@ public final class PartitionLog {
     // Delete the newest segments first, so that a crash midway leaves no gap in the log.
     LogSegments.markDeleted(removed);
     if (firstRemovedBatch != null) {
+      view.truncating = true;
       lastKeptSegment.truncateLog(firstRemovedBatch.position());
     }
     offsets.truncateTo(newEndOffset);

@@ -161,7 +161,9 @@ final class PartitionLogRepairer {
 
   private void copySegment(LogSegment segment, boolean missing) {
     long nextOffset = segments.endOffsetOf(segment, endOffset);
-    if (segment.isDamaged() && segment == segments.active() && segment.baseOffset() < endOffset) {
+    if ((segment.isDamaged() || segment.hasFailedRead())
+        && segment == segments.active()
+        && segment.baseOffset() < endOffset) {
       // Roll a new segment before the repair. The repair may drop the last batch, and the new
       // segment keeps the log end offset from moving back.
       segments.add(endOffset, config, segment.createdMs());

@@ -92,6 +92,13 @@ final class RecordValidator {
     return error == ErrorCode.NONE
         ? null
         : new RecordBatchValidator.Result(
-            error, "one or more records have been rejected", errors, 0, 1, maxTimestamp, null);
+            error,
+            "One or more records have been rejected due to "
+                + (error == ErrorCode.INVALID_TIMESTAMP ? "invalid timestamp" : "a missing key"),
+            errors,
+            0,
+            1,
+            maxTimestamp,
+            null);
   }
 }

@@ -1,6 +1,10 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
+import io.castellan.server.objectstore.DamageException;
+import io.castellan.server.objectstore.MissingObjectException;
+import java.io.EOFException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +17,17 @@ import org.jspecify.annotations.Nullable;
  * therefore takes the local log's view, whose leader epochs tell which segments belong to it.
  */
 public interface RemoteLog {
+  /**
+   * Returns the client's error for a failed read: a lost object is permanent, and an outage is not.
+   */
+  static ErrorCode errorOf(@Nullable Throwable failure) {
+    return failure instanceof DamageException
+            || failure instanceof MissingObjectException
+            || failure instanceof EOFException
+        ? ErrorCode.CORRUPT_MESSAGE
+        : ErrorCode.UNKNOWN_SERVER_ERROR;
+  }
+
   /** Stands for an offset that does not exist or is not known yet. */
   long NO_OFFSET = -1;
 

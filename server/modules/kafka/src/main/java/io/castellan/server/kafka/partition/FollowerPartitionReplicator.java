@@ -267,10 +267,10 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
           log().append(records, leaderEpoch, nowMs(), AppendOrigin.REPLICATION);
       if (result.error() != ErrorCode.NONE) {
         logger.error(
-            "Rejected invalid records fetched from the leader and will retry partition={} leader={}"
-                + " reason={}",
+            "Rejected invalid records fetched from the leader and will retry. If this repeats, the leader's segment that has this offset is damaged; see SEGMENT_DAMAGED in the manual partition={} leader={} offset={} reason={}",
             partition.topicPartition(),
             leader,
+            fromOffset,
             result.message());
         return onFailure();
       }

@@ -10,6 +10,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.CompressionPolicy;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.ReadErrors;
 import io.castellan.server.kafka.log.SegmentFlushTask;
 import io.castellan.server.kafka.log.dir.ReplicaFlag;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
@@ -19,6 +20,7 @@ import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.ElectableLog;
 import io.castellan.server.logs.RecordLog;
+import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import java.util.List;
@@ -179,6 +181,13 @@ public final class PartitionHandle implements FetchablePartition {
    */
   public void onReadFailure() {
     partition.onReadFailure();
+  }
+
+  /** Also logs the failure, and returns the error for the client. */
+  public ErrorCode onReadFailure(LogView view, StorageException failure) {
+    ErrorCode error = ReadErrors.report(topicPartition(), view, failure);
+    onReadFailure();
+    return error;
   }
 
   /**
@@ -343,7 +352,7 @@ public final class PartitionHandle implements FetchablePartition {
   }
 
   private void describeProducersNow(BiConsumer<ErrorCode, List<ActiveProducer>> callback) {
-    ErrorCode error = partition.role().error();
+    ErrorCode error = role().isFollower() ? ErrorCode.NONE : role().error();
     callback.accept(error, error == ErrorCode.NONE ? partition.log().activeProducers() : List.of());
   }
 

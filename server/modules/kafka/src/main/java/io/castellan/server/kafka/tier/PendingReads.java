@@ -4,7 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogReadResult;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
+import io.castellan.server.objectstore.DamageException;
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -28,15 +31,13 @@ final class PendingReads {
 
   private static final int MAX_READS = 64;
   private static final int MIN_BYTES = 32 * 1024;
-  private static final LogReadResult FAILED =
-      new LogReadResult(ErrorCode.UNKNOWN_SERVER_ERROR, null);
 
   private record Key(long offset, FetchIsolation isolation) {}
 
   private static final class Read {
     final CompletableFuture<Void> done = new CompletableFuture<>();
     RemoteReader.@Nullable Batches batches;
-    boolean failed;
+    ErrorCode error = ErrorCode.NONE;
     boolean taken;
   }
 
@@ -72,9 +73,9 @@ final class PendingReads {
       read.taken = true;
     }
     RemoteReader.Batches batches = read.batches;
-    if (read.failed) {
+    if (read.error != ErrorCode.NONE) {
       remove(key, read);
-      return FAILED;
+      return new LogReadResult(read.error, null);
     }
     if (batches == null) {
       return null;
@@ -116,27 +117,37 @@ final class PendingReads {
     String topic = partition.topic();
     context.metrics.add(topic, RemoteMetrics.Meter.FETCH_REQUESTS, 1);
     try {
-      RemoteReader.Batches batches =
-          new RemoteReader(context, partition, view).read(key.offset, maxBytes, key.isolation);
+      RemoteReader.Batches batches = download(key, view, maxBytes);
       int bytes = batches == null ? 0 : batches.slice().sizeInBytes();
       context.fetchQuota.record(bytes);
       context.metrics.add(topic, RemoteMetrics.Meter.FETCH_BYTES, bytes);
       context.metrics.onRead(System.nanoTime() - startNanos);
       context.problems.onSuccess(TierFailures.Action.READ, partition);
-      finish(key, read, batches, false);
+      finish(key, read, batches, ErrorCode.NONE);
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       context.metrics.add(topic, RemoteMetrics.Meter.FETCH_ERRORS, 1);
       context.onFailure(TierFailures.Action.READ, partition, e);
       after(
           MIN_FAILURE_MS - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos),
-          () -> finish(key, read, null, true));
+          () -> finish(key, read, null, RemoteLog.errorOf(e)));
     }
   }
 
-  private void finish(Key key, Read read, RemoteReader.@Nullable Batches batches, boolean failed) {
+  private RemoteReader.@Nullable Batches download(Key key, LogView view, int maxBytes)
+      throws IOException {
+    RemoteReader reader = new RemoteReader(context, partition, view);
+    try {
+      return reader.read(key.offset, maxBytes, key.isolation);
+    } catch (DamageException | EOFException e) {
+      // It may be only the transfer or the cached copy, which has been discarded.
+      return reader.read(key.offset, maxBytes, key.isolation);
+    }
+  }
+
+  private void finish(Key key, Read read, RemoteReader.@Nullable Batches batches, ErrorCode error) {
     synchronized (this) {
       read.batches = batches;
-      read.failed = failed;
+      read.error = error;
     }
     read.done.complete(null);
     after(KEEP_MS, () -> remove(key, read));

@@ -248,7 +248,7 @@ record SampleKafkaRequests(Uuid topicId) {
         .toList();
   }
 
-  private static Fetch.Request fetch(
+  static Fetch.Request fetch(
       String topic, Uuid id, int partition, long offset, int epoch, int lastEpoch, int isolation) {
     return fetch(
         0,

@@ -61,7 +61,9 @@ final class FetchDownConverter {
         }
         slice = read.slice();
       }
-    } catch (StorageException | OutOfMemoryError e) {
+    } catch (StorageException e) {
+      return result.unreadable(e);
+    } catch (OutOfMemoryError e) {
       log.error(
           "Failed to read the log for down-conversion partition={}-{}",
           result.topic(),

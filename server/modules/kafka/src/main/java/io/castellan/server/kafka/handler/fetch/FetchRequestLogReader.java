@@ -25,8 +25,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * One attempt to read all partitions of a fetch. The attempt owns the log slices that it read until
@@ -38,7 +36,6 @@ import org.slf4j.LoggerFactory;
  * too, because the bytes that a partition may return depend on the partitions before it.
  */
 final class FetchRequestLogReader {
-  private static final Logger log = LoggerFactory.getLogger(FetchRequestLogReader.class);
 
   /** The first version that supports zstd (KIP-110). */
   private static final int FIRST_WITH_ZSTD = 10;
@@ -134,7 +131,11 @@ final class FetchRequestLogReader {
                 topic, requested.partition(), replica.brokerId(), requested.currentLeaderEpoch());
     PartitionHandle partition = found.partition();
     if (partition == null) {
-      return PartitionFetchResult.failed(topic, target, found.error());
+      return PartitionFetchResult.failed(
+          topic,
+          target,
+          partitions.errorInEpoch(
+              found, topic, requested.partition(), requested.currentLeaderEpoch()));
     }
     PartitionRole role = partition.role();
     ErrorCode epochError = role.checkLeaderEpoch(requested.currentLeaderEpoch());
@@ -325,8 +326,7 @@ final class FetchRequestLogReader {
       slice = null;
       return result;
     } catch (StorageException e) {
-      log.error("Failed to read the log partition={}-{}", topic, requested.partition(), e);
-      return PartitionFetchResult.failed(topic, target, ErrorCode.KAFKA_STORAGE_ERROR);
+      return PartitionFetchResult.of(topic, target, view, null, 0, null).unreadable(e);
     } finally {
       if (slice != null) {
         slice.release();
@@ -484,7 +484,9 @@ final class FetchRequestLogReader {
       }
       partitionResponses.add(result.toResponse(context.version(), hints));
       recordMetrics(result);
-      if (result.error() == ErrorCode.KAFKA_STORAGE_ERROR && result.topic() != null) {
+      if ((result.error() == ErrorCode.KAFKA_STORAGE_ERROR
+              || result.error() == ErrorCode.CORRUPT_MESSAGE)
+          && result.topic() != null) {
         partitions.onUnreadable(result.topic(), result.target().request().partition());
       }
     }
@@ -512,9 +514,6 @@ final class FetchRequestLogReader {
     }
     BrokerTopicMetrics metrics = partitions.metrics(result.topic());
     metrics.onFetched(result.sizeInBytes(), replica != null);
-    if (result.error() == ErrorCode.CORRUPT_MESSAGE) {
-      metrics.onFetchFailed();
-    }
   }
 
   /**

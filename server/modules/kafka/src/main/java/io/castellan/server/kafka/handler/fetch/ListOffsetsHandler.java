@@ -7,6 +7,7 @@ import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.LocalPartitionLookup;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
@@ -30,8 +31,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Handles ListOffsets: finds offsets by timestamp or at the ends of a partition.
@@ -44,7 +43,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ListOffsetsHandler
     implements KafkaApiHandler<ListOffsets.Request, ListOffsets.Response> {
-  private static final Logger log = LoggerFactory.getLogger(ListOffsetsHandler.class);
 
   private static final int CONSUMER_REPLICA_ID = -1;
 
@@ -147,7 +145,14 @@ public final class ListOffsetsHandler
         if (!OffsetLookup.isSupported(context.version(), requested.timestamp())) {
           partitionResponses.add(errorResult(requested, ErrorCode.UNSUPPORTED_VERSION));
         } else if (partition == null) {
-          partitionResponses.add(errorResult(requested, found.error()));
+          partitionResponses.add(
+              errorResult(
+                  requested,
+                  partitions.errorInEpoch(
+                      found,
+                      topic.name(),
+                      requested.partitionIndex(),
+                      requested.currentLeaderEpoch())));
         } else if (context.version() == 0 || OffsetLookup.isSearch(requested.timestamp())) {
           int index = partitionResponses.size();
           partitionResponses.add(errorResult(requested, ErrorCode.UNKNOWN_SERVER_ERROR));
@@ -238,15 +243,11 @@ public final class ListOffsetsHandler
                       requested,
                       failure.getCause() instanceof TimeoutException
                           ? ErrorCode.REQUEST_TIMED_OUT
-                          : ErrorCode.UNKNOWN_SERVER_ERROR));
+                          : RemoteLog.errorOf(failure.getCause())));
     } catch (StorageException e) {
-      log.error(
-          "Failed to read the log for a ListOffsets request partition={}",
-          partition.topicPartition(),
-          e);
-      partition.onReadFailure();
+
       return CompletableFuture.completedFuture(
-          errorResult(requested, ErrorCode.KAFKA_STORAGE_ERROR));
+          errorResult(requested, partition.onReadFailure(view, e)));
     }
   }
 

@@ -68,7 +68,8 @@ public final class OffsetForLeaderEpochHandler
             topic, requested.partition(), replicaId, requested.currentLeaderEpoch());
     ErrorCode error =
         found.partition() == null
-            ? found.error()
+            ? partitions.errorInEpoch(
+                found, topic, requested.partition(), requested.currentLeaderEpoch())
             : found.partition().role().checkLeaderEpoch(requested.currentLeaderEpoch());
     if (found.partition() == null || error != ErrorCode.NONE) {
       return new OffsetForLeaderEpoch.Response.EpochEndOffset(

@@ -1,13 +1,17 @@
 package io.castellan.server.kafka.handler.fetch;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.ReadErrors;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.Unpooled;
@@ -15,8 +19,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The result of fetching one partition.
@@ -46,7 +48,6 @@ record PartitionFetchResult(
     LeaderEpochFileCache.@Nullable Entry divergence,
     int preferredReplica) {
 
-  private static final Logger log = LoggerFactory.getLogger(PartitionFetchResult.class);
   private static final Fetch.Response.EpochEndOffset NO_DIVERGENCE =
       new Fetch.Response.EpochEndOffset(-1, -1);
   private static final Fetch.Response.LeaderIdAndEpoch NO_LEADER =
@@ -70,6 +71,13 @@ record PartitionFetchResult(
       @Nullable String topic, FetchRequestPartition target, ErrorCode error) {
     return new PartitionFetchResult(
         topic, target, error, null, null, null, 0, null, null, NO_PREFERRED_REPLICA);
+  }
+
+  /** Reports a failed read of this result's view, and returns the result for the client. */
+  PartitionFetchResult unreadable(StorageException failure) {
+    TopicPartition partition =
+        new TopicPartition(requireNonNull(topic), target.request().partition());
+    return failed(topic, target, ReadErrors.report(partition, requireNonNull(view), failure));
   }
 
   /** Returns the result for a follower whose next records are only in tiered storage. */
@@ -155,9 +163,8 @@ record PartitionFetchResult(
     try {
       return slice.loadIntoPageCache() ? this : withRecords(backfill.toPayload(slice, executor));
     } catch (StorageException e) {
-      log.error("Failed to read the log partition={}-{}", topic, target.request().partition(), e);
       slice.release();
-      return failed(topic, target, ErrorCode.KAFKA_STORAGE_ERROR);
+      return unreadable(e);
     }
   }
 

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.handler.txn;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeProducers.Response.PartitionResponse;
+import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.LocalPartitionLookup;
@@ -23,7 +24,7 @@ import java.util.Map;
  * Handles DescribeProducers: lists the producer state of partitions, including open transactions
  * (KIP-664). It is used by {@code kafka-transactions.sh find-hanging}.
  *
- * <p>Version 0. Only a partition's leader can describe it.
+ * <p>Version 0. A follower describes its own replica.
  */
 public final class DescribeProducersHandler
     implements KafkaApiHandler<DescribeProducers.Request, DescribeProducers.Response> {
@@ -54,7 +55,12 @@ public final class DescribeProducersHandler
     Map<String, Boolean> allowed = new HashMap<>();
     int resultIndex = 0;
     for (TopicPartition topicPartition : deduplicator.distinct()) {
-      if (allowed.computeIfAbsent(
+      if (TopicNames.validationError(topicPartition.topic()) != null) {
+        outcomes.set(
+            resultIndex++,
+            toPartitionResponse(
+                topicPartition.partition(), ErrorCode.INVALID_TOPIC_EXCEPTION, List.of()));
+      } else if (allowed.computeIfAbsent(
           topicPartition.topic(), topic -> context.authorizeTopic(KafkaAclOperation.READ, topic))) {
         describe(topicPartition.topic(), topicPartition.partition(), outcomes, resultIndex++);
       } else {
@@ -71,7 +77,7 @@ public final class DescribeProducersHandler
       int partition,
       OrderedAsyncResultCollector<PartitionResponse> outcomes,
       int resultIndex) {
-    LocalPartitionLookup.Result found = partitions.findLeader(topic, partition);
+    LocalPartitionLookup.Result found = partitions.findReadable(topic, partition, true);
     if (found.partition() == null) {
       outcomes.set(resultIndex, toPartitionResponse(partition, found.error(), List.of()));
       return;

@@ -48,6 +48,7 @@ public final class LogSegment {
   private volatile Path path;
   private volatile int size;
   private volatile @Nullable Path damagedIndex;
+  private volatile @Nullable ReadFailures readFailures;
   private volatile OpenSegmentCache openFiles = OpenSegmentCache.UNBOUNDED;
 
   /**
@@ -227,6 +228,30 @@ public final class LogSegment {
   /** Returns the index file in which a read found a wrong entry, or null. */
   public @Nullable Path damagedIndex() {
     return damagedIndex;
+  }
+
+  /** Returns true if a read of the log file has ever failed. */
+  public boolean hasFailedRead() {
+    return readFailures != null;
+  }
+
+  /** Notes a failed read, and returns the series that it belongs to. Thread-safe. */
+  public synchronized ReadFailures onFailedRead(long nowMs) {
+    ReadFailures next = ReadFailures.add(readFailures, nowMs);
+    readFailures = next;
+    return next;
+  }
+
+  /**
+   * Returns how much of {@link #sizeInBytes} the file has, which is less if something else has
+   * shortened it.
+   */
+  public int bytesOnDisk() {
+    try {
+      return (int) Math.min(size, channel().size());
+    } catch (IOException e) {
+      throw StorageException.failed("read the size of", path, e);
+    }
   }
 
   /** Has the indexes rebuilt. Thread-safe. */
@@ -719,34 +744,52 @@ public final class LogSegment {
    * @return the calling thread's cursor on that batch, or null if there is none
    */
   public @Nullable SegmentBatchHeaderCursor find(long offset, int endPosition) {
-    return findFrom(positionOf(offset), offset, endPosition);
+    return findFrom(positionOf(offset), offset, endPosition, false);
   }
 
   /**
    * Like {@link #find}, finds the batch that contains an offset, but scans from the file position
    * {@code from}. If that position turns out to be wrong because the index is corrupt, the scan
    * restarts at the beginning of the segment.
+   *
+   * @throws StorageException also for a damaged length or offset that a reader would take for a gap
    */
   public @Nullable SegmentBatchHeaderCursor findFrom(int from, long offset, int endPosition) {
+    return findFrom(from, offset, endPosition, true);
+  }
+
+  private @Nullable SegmentBatchHeaderCursor findFrom(
+      int from, long offset, int endPosition, boolean strict) {
     if (from >= endPosition) {
       return from == 0 || startsBatchAtOrBelow(from, offset)
           ? null
-          : findFromStart(from, offset, endPosition);
+          : findFromStart(from, offset, endPosition, strict);
     }
     SegmentBatchHeaderCursor cursor = cursor(from, endPosition);
     try {
-      while (cursor.next()) {
-        if (cursor.lastOffset() >= offset) {
-          boolean overshot = cursor.position() == from && cursor.baseOffset() > offset;
-          return overshot && from > 0 ? findFromStart(from, offset, endPosition) : cursor;
-        }
+      long previousOffset = baseOffset - 1;
+      int misplaced = -1;
+      boolean found;
+      while ((found = cursor.next()) && cursor.lastOffset() < offset) {
+        misplaced = cursor.lastOffset() <= previousOffset ? cursor.position() : -1;
+        previousOffset = cursor.lastOffset();
       }
-      return cursor.end() < endPosition && from > 0
-          ? findFromStart(from, offset, endPosition)
-          : null;
+      if (found && cursor.baseOffset() <= offset) {
+        return cursor;
+      }
+      if (from > 0 && (found ? cursor.position() == from : cursor.end() < endPosition)) {
+        return findFromStart(from, offset, endPosition, strict);
+      }
+      if (strict && misplaced >= 0) {
+        throw new InvalidRecordException(
+            InvalidRecordException.Kind.CORRUPT, misplaced, "the batch's offset is out of order");
+      } else if (strict && !found) {
+        cursor.ensureAtEnd();
+      }
+      return found ? cursor : null;
     } catch (InvalidRecordException e) {
       if (from > 0) {
-        return findFromStart(from, offset, endPosition);
+        return findFromStart(from, offset, endPosition, strict);
       }
       throw StorageException.corrupt(path, e.position(), String.valueOf(e.getMessage()));
     }
@@ -769,9 +812,10 @@ public final class LogSegment {
    * Repeats a search without the index, which is to blame if the search then ends elsewhere. The
    * header of a compressed message set has its last offset, so a right entry can seem too late.
    */
-  private @Nullable SegmentBatchHeaderCursor findFromStart(int from, long offset, int endPosition) {
+  private @Nullable SegmentBatchHeaderCursor findFromStart(
+      int from, long offset, int endPosition, boolean strict) {
     boolean fromIndex = from == positionOf(offset);
-    SegmentBatchHeaderCursor cursor = findFrom(0, offset, endPosition);
+    SegmentBatchHeaderCursor cursor = findFrom(0, offset, endPosition, strict);
     if (cursor != null && fromIndex && cursor.position() != from) {
       onWrongEntry(indexes.offsets());
     }

@@ -69,12 +69,13 @@ public final class LogSegmentRepairer {
     List<Range> ranges = new ArrayList<>();
     long lostFrom = -1;
     int size = old.sizeInBytes();
+    int bytesOnDisk = old.bytesOnDisk();
     long offset = old.baseOffset();
     for (int from = 0; from >= 0 && from < size; ) {
       ValidRangeEnd end =
           scanValid(
               SegmentBatchHeaderCursor.threadLocalForRecovery()
-                  .reset(old.path(), old.channel(), from, size),
+                  .reset(old.path(), old.channel(), from, bytesOnDisk),
               offset,
               endOffset,
               size);

@@ -125,6 +125,15 @@ public final class SegmentBatchHeaderCursor {
     return true;
   }
 
+  /**
+   * Fails if {@link #next} has stopped at a partial batch, in a range that should have whole ones.
+   */
+  void ensureAtEnd() throws InvalidRecordException {
+    if (end() < endPosition) {
+      throw corrupt("the batch's length exceeds the remaining " + (endPosition - end()) + " bytes");
+    }
+  }
+
   /** Returns the file position of the current batch. */
   public int position() {
     return position;
@@ -202,7 +211,7 @@ public final class SegmentBatchHeaderCursor {
     ByteBuffer chunk = CRC_BUFFER.get();
     while (readPosition < end()) {
       chunk.clear().limit(Math.min(CRC_BUFFER_BYTES, end() - readPosition));
-      readPosition += read(chunk, readPosition);
+      readPosition += read(chunk, readPosition, chunk.remaining());
       checksum.update(chunk.flip());
     }
     if ((int) checksum.getValue() != stored) {
@@ -216,7 +225,7 @@ public final class SegmentBatchHeaderCursor {
   /** Reads the whole batch into a new heap buffer, which need not be released. */
   public ByteBuf readBatch() {
     ByteBuffer whole = ByteBuffer.allocate(size);
-    read(whole, position);
+    read(whole, position, size);
     return Unpooled.wrappedBuffer(whole.flip());
   }
 
@@ -228,25 +237,29 @@ public final class SegmentBatchHeaderCursor {
     if (from < windowStart || from + count > windowStart + windowBytes) {
       window.clear().limit(Math.min(window.capacity(), endPosition - from));
       windowStart = from;
-      windowBytes = read(window, from);
+      windowBytes = read(window, from, count);
       window.clear();
     }
     return (int) (from - windowStart);
   }
 
-  private int read(ByteBuffer target, int from) {
+  /**
+   * Reads at least {@code minBytes}, so that the batches before the end of a shortened file stay
+   * readable.
+   */
+  private int read(ByteBuffer target, int from, int minBytes) {
     Lane.recordProgress();
     int length = target.remaining();
     try {
-      while (target.hasRemaining()) {
+      while (length - target.remaining() < minBytes) {
         if (channel.read(target, from + (length - target.remaining())) < 0) {
-          throw new EOFException("unexpected end of file while reading " + length + " bytes");
+          throw new EOFException("unexpected end of file while reading " + minBytes + " bytes");
         }
       }
     } catch (IOException e) {
       throw StorageException.failed("read at position " + from, path, e);
     }
-    return length;
+    return length - target.remaining();
   }
 
   private InvalidRecordException corrupt(String message) {

@@ -31,12 +31,17 @@ public final class SegmentTimestampSearch {
       before = RecordTimestampAndOffset.NONE;
     }
     long start = Math.max(before.offset(), fromOffset);
-    SegmentBatchHeaderCursor cursor = segment.find(start, endPosition);
+    SegmentBatchHeaderCursor cursor =
+        segment.findFrom(segment.positionOf(start), start, endPosition);
     if (cursor == null) {
       return null;
     }
     try {
       do {
+        if (cursor.lastOffset() < segment.baseOffset()) {
+          throw StorageException.corrupt(
+              segment.path(), cursor.position(), "the batch's offset is before the segment");
+        }
         if (cursor.maxTimestamp() >= timestamp && cursor.lastOffset() >= fromOffset) {
           TimestampAndOffset found = findInBatch(cursor, timestamp, fromOffset);
           if (found != null) {
@@ -44,6 +49,7 @@ public final class SegmentTimestampSearch {
           }
         }
       } while (cursor.next());
+      cursor.ensureAtEnd();
       return null;
     } catch (InvalidRecordException e) {
       throw StorageException.corrupt(segment.path(), e.position(), String.valueOf(e.getMessage()));

@@ -24,7 +24,7 @@ public final class SegmentTornWriteDetector {
    * @return the position of the valid batch, or -1 if there is none
    */
   public static long findValidBatchAfter(LogSegment segment, int from, long offset) {
-    int size = segment.sizeInBytes();
+    int size = segment.bytesOnDisk();
     ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
     for (int start = from + 1;
         size - start >= RecordBatch.HEADER_SIZE;

@@ -212,12 +212,7 @@ final class CachedSharePartition {
                   remoteStart != null ? remoteStart.offset() : initialStartOffset(handle))
               : state;
     } catch (StorageException e) {
-      log.error(
-          "Failed to read the log to determine the start offset of a share partition"
-              + " sharePartition={}",
-          key,
-          e);
-      reject(queuedTasks, ErrorCode.KAFKA_STORAGE_ERROR);
+      reject(queuedTasks, handle.onReadFailure(handle.view(), e));
       return;
     }
     SharePartition[] self = new SharePartition[1];

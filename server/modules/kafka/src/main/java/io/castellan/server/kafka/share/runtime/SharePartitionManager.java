@@ -129,11 +129,8 @@ public final class SharePartitionManager implements AutoCloseable {
                             isRetry,
                             nowMs);
                   } catch (StorageException e) {
-                    log.error(
-                        "Failed to read the log for a share fetch partition={}",
-                        handle.topicPartition(),
-                        e);
-                    result = SharePartitionFetchResult.empty(ErrorCode.KAFKA_STORAGE_ERROR);
+                    result =
+                        SharePartitionFetchResult.empty(handle.onReadFailure(handle.view(), e));
                   }
                   if (result.needsRetry()) {
                     loadFromDisk(
@@ -229,7 +226,11 @@ public final class SharePartitionManager implements AutoCloseable {
    */
   private static ErrorCode toFetchError(ErrorCode error) {
     return switch (error) {
-      case NOT_LEADER_OR_FOLLOWER, KAFKA_STORAGE_ERROR, UNKNOWN_TOPIC_OR_PARTITION -> error;
+      case NOT_LEADER_OR_FOLLOWER,
+          KAFKA_STORAGE_ERROR,
+          UNKNOWN_TOPIC_OR_PARTITION,
+          CORRUPT_MESSAGE ->
+          error;
       case FENCED_LEADER_EPOCH -> ErrorCode.NOT_LEADER_OR_FOLLOWER;
       case INVALID_REQUEST, INVALID_REPLICATION_FACTOR -> ErrorCode.NONE;
       default -> error.isRetriable() ? ErrorCode.NONE : ErrorCode.UNKNOWN_SERVER_ERROR;

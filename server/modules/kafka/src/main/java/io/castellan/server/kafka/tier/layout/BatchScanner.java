@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
+import io.castellan.server.objectstore.DamageException;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.server.objectstore.DamageException;
 import io.castellan.server.objectstore.DataKey;
 import io.castellan.server.objectstore.KeyRing;
 import java.io.IOException;

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.tier.layout;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.server.objectstore.DamageException;
 import io.castellan.server.objectstore.DataKey;
 import io.castellan.server.objectstore.ObjectStore;
 import java.io.EOFException;

@@ -6,6 +6,7 @@ import io.castellan.server.kafka.log.segment.SegmentTimestampSearch;
 import io.castellan.server.kafka.log.segment.TimeIndex;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.server.objectstore.DamageException;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -159,7 +159,7 @@ class SharePartitionManagerTest {
   }
 
   @Test
-  void returnsStorageErrorWhenStartOffsetLookupHitsCorruptRecord() throws Exception {
+  void returnsCorruptMessageWhenStartOffsetLookupHitsCorruptRecord() throws Exception {
     reset = new AutoOffsetReset.ByDuration(Duration.ofDays(100_000));
     PartitionHandle partition = broker.lead(0, 1);
     PartitionLeaderFixture.append(partition);
@@ -170,7 +170,7 @@ class SharePartitionManagerTest {
 
     for (int attempt = 0; attempt < 2; attempt++) {
       SharePartitionFetchResult result = fetch(partition, "a", new ShareFetchWaiter(() -> {}));
-      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, result.error());
+      assertEquals(ErrorCode.CORRUPT_MESSAGE, result.error());
     }
   }
 

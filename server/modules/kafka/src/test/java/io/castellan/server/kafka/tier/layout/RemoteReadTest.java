@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.server.objectstore.DamageException;
 import io.castellan.server.objectstore.MissingObjectException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
