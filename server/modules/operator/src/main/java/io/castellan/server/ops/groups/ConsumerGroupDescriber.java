@@ -1,5 +1,6 @@
 package io.castellan.server.ops.groups;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
@@ -25,7 +26,15 @@ final class ConsumerGroupDescriber {
    * A coordinator's describe response for one group. The description is empty if there was an
    * error.
    */
-  record Result(String id, short errorCode, DescribedGroup description) {}
+  record Result(String id, short errorCode, DescribedGroup description) {
+    Result {
+      // No member can use a protocol that has been turned off, but its groups keep their offsets.
+      if (errorCode == ErrorCode.UNSUPPORTED_VERSION.code()) {
+        errorCode = ErrorCode.NONE.code();
+        description = new DescribedGroup(ListedGroup.EMPTY_STATE, "", List.of());
+      }
+    }
+  }
 
   /**
    * Returns one request that describes all the given groups. They must have the same type and the

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
+import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.CreateAcls;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.DescribeUserScramCredentials;
@@ -26,12 +27,16 @@ import io.castellan.server.ops.access.AclOperations;
 import io.castellan.server.ops.access.NewAcls;
 import io.castellan.server.ops.access.NewPassword;
 import io.castellan.server.ops.access.UserOperations;
+import io.castellan.server.ops.groups.DescribedGroup;
+import io.castellan.server.ops.groups.GroupType;
 import io.castellan.server.ops.groups.KafkaGroupAdmin;
 import io.castellan.server.ops.groups.LagReport;
+import io.castellan.server.ops.groups.ListedGroup;
 import io.castellan.server.ops.topics.TopicOperations;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -120,6 +125,16 @@ class TroubledClusterTest {
   }
 
   @Test
+  void groupWhoseProtocolIsOffIsShownWithoutMembers() {
+    var group = new ListedGroup("a", GroupType.CONSUMER, "consumer", "Empty", 1);
+    assertEquals(
+        Map.of("a", new DescribedGroup("Empty", "", List.of())),
+        new KafkaGroupAdmin(kafka)
+            .describe(List.of(group), failure -> failures.add(failure.message())));
+    assertEquals(List.of(), failures);
+  }
+
+  @Test
   void lagSaysWhyALeaderIsNotAvailable() {
     assertTrue(
         LagReport.fetch(kafka, "a").failures().stream()
@@ -169,6 +184,20 @@ class TroubledClusterTest {
                     List.of(
                         new DescribeGroups.Response.DescribedGroup(
                             OK, null, "", "Empty", "", "", List.of(), 0)));
+            case CONSUMER_GROUP_DESCRIBE ->
+                new ConsumerGroupDescribe.Response(
+                    0,
+                    List.of(
+                        new ConsumerGroupDescribe.Response.DescribedGroup(
+                            ErrorCode.UNSUPPORTED_VERSION.code(),
+                            null,
+                            "a",
+                            "",
+                            0,
+                            0,
+                            "",
+                            List.of(),
+                            0)));
             case OFFSET_FETCH -> offsets(((OffsetFetch.Request) request).groups().get(0).groupId());
             case CREATE_ACLS ->
                 new CreateAcls.Response(
