@@ -58,8 +58,15 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -306,6 +313,27 @@ class KraftBrokerTest {
           client
               .sendAndReceive(DescribeQuorum.Response.class, ApiKey.DESCRIBE_QUORUM, 0, request)
               .errorCode());
+    }
+  }
+
+  @Test
+  void deletingAMissingTopicNeedsOnlyDescribe() throws Exception {
+    keys.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+    keys.put("allow.everyone.if.no.acl.found", "true");
+    try (KafkaBroker broker = start();
+        Admin admin = admin(broker)) {
+      create(admin, "t").get();
+      admin
+          .createAcls(
+              List.of(
+                  new AclBinding(
+                      new ResourcePattern(ResourceType.TOPIC, "t", PatternType.PREFIXED),
+                      new AccessControlEntry(
+                          "User:*", "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW))))
+          .all()
+          .get();
+      assertRefused("TopicAuthorization", admin.deleteTopics(List.of("t")).all());
+      assertRefused("UnknownTopic", admin.deleteTopics(List.of("t2")).all());
     }
   }
 

@@ -3,11 +3,17 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.LogSettings;
+import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
+import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Files;
@@ -16,11 +22,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -86,6 +101,49 @@ class ThreeBrokerFaultsTest {
       cluster.awaitPartitions(info -> info.leaderId() == 2);
       ThreeBrokerTestCluster.produce(producer, sent, kept);
       cluster.assertTopicContains(kept);
+    }
+  }
+
+  @Test
+  void controllerRepeatsRequestsThatLackedClusterAction() throws Exception {
+    Map<String, String> config =
+        Map.of(
+            "authorizer.class.name",
+            "kafka.security.authorizer.AclAuthorizer",
+            "allow.everyone.if.no.acl.found",
+            "true");
+    var onlyAlter =
+        new AclBinding(
+            new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL),
+            new AccessControlEntry("User:*", "*", AclOperation.ALTER, AclPermissionType.ALLOW));
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, config);
+        Admin admin = cluster.admin();
+        var log = new BrokerLoggingCapture("io.castellan")) {
+      admin.createAcls(List.of(onlyAlter)).all().get();
+      for (int id = 0; id < 3; id++) {
+        try (RawKafkaClient client = new RawKafkaClient(cluster.broker(id).address(0))) {
+          Record probe = BlankRequest.DEFAULTS.of(ApiKey.ALLOCATE_PRODUCER_IDS, 0, Uuid.ZERO);
+          Await.strictly(
+              () ->
+                  client
+                          .sendAndReceive(
+                              AllocateProducerIds.Response.class,
+                              ApiKey.ALLOCATE_PRODUCER_IDS,
+                              0,
+                              probe)
+                          .errorCode()
+                      == ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code());
+        }
+      }
+      try (Admin creator = cluster.admin()) {
+        creator.createTopics(List.of(new NewTopic("t", 1, (short) 3)));
+        Await.strictly(() -> !log.containing("Refused a " + ApiKey.LEADER_AND_ISR).isEmpty());
+        admin.deleteAcls(List.of(onlyAlter.toFilter())).all().get();
+      }
+      try (KafkaProducer<Integer, Integer> producer = cluster.producer()) {
+        producer.send(new ProducerRecord<>("t", 1)).get(20, TimeUnit.SECONDS);
+      }
+      cluster.awaitFullIsr("t");
     }
   }
 

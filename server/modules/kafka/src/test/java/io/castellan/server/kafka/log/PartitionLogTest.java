@@ -304,6 +304,8 @@ class PartitionLogTest {
           .finish();
       LogAppendResult result = test.append(buf);
       assertEquals(ErrorCode.INVALID_TIMESTAMP, result.error());
+      assertEquals(
+          "One or more records have been rejected due to invalid timestamp", result.message());
       assertEquals(1, result.recordErrors().size());
       assertEquals(1, result.recordErrors().get(0).batchIndex());
     }
