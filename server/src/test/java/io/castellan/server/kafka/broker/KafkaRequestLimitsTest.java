@@ -337,9 +337,14 @@ class KafkaRequestLimitsTest {
   @Test
   void rejectsTooManyNewPartitions() throws IOException {
     CreateTopics.Response.CreatableTopicResult result = create("many", 50_000);
-    assertEquals(ErrorCode.INVALID_PARTITIONS.code(), result.errorCode());
-    assertTrue(
-        String.valueOf(result.errorMessage()).contains("-Dcastellan.request.max.new.partitions"));
+    if (SingleBrokerTestCluster.KRAFT) {
+      assertEquals(ErrorCode.POLICY_VIOLATION.code(), result.errorCode());
+      assertEquals("Excessively large number of partitions per request.", result.errorMessage());
+    } else {
+      assertEquals(ErrorCode.INVALID_PARTITIONS.code(), result.errorCode());
+      assertTrue(
+          String.valueOf(result.errorMessage()).contains("-Dcastellan.request.max.new.partitions"));
+    }
   }
 
   @Test
