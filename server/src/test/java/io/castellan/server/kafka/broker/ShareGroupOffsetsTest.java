@@ -4,9 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
+import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.testing.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,10 +17,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
@@ -98,6 +102,32 @@ class ShareGroupOffsetsTest {
       assertEquals(0, response.errorCode());
     }
     assertEquals(1, requireNonNull(offset("first")).startOffset());
+  }
+
+  @Test
+  void describeAndDeleteWaitForTheShareCoordinator() throws Exception {
+    admin.alterShareGroupOffsets("waiting", Map.of(PARTITION, 0L)).all().get();
+    deleteStateTopic();
+    var listed = admin.listShareGroupOffsets(Map.of("waiting", new ListShareGroupOffsetsSpec()));
+    // The admin client leaves out a partition that has an error.
+    assertEquals(Set.of(PARTITION), listed.partitionsToOffsetInfo("waiting").get().keySet());
+
+    deleteStateTopic();
+    admin.deleteShareGroupOffsets("waiting", Set.of("t")).all().get();
+    assertTrue(hasStateTopic());
+  }
+
+  private static void deleteStateTopic() throws Exception {
+    admin.deleteTopics(List.of(TopicNames.SHARE_GROUP_STATE)).all().get();
+    Await.strictly(() -> !hasStateTopic());
+  }
+
+  private static boolean hasStateTopic() throws Exception {
+    return admin
+        .listTopics(new ListTopicsOptions().listInternal(true))
+        .names()
+        .get()
+        .contains(TopicNames.SHARE_GROUP_STATE);
   }
 
   @Test

@@ -114,7 +114,8 @@ public final class LogSegmentSlice {
   }
 
   /**
-   * Returns the headers of the complete batches in the slice.
+   * Returns the headers of the complete batches in the slice, up to a malformed one. That fails
+   * only the read that starts with it.
    *
    * @param untilOffset batches that start at or after this offset are omitted, except the first
    */
@@ -131,13 +132,16 @@ public final class LogSegmentSlice {
                 cursor.lastOffset(),
                 cursor.position() - position,
                 cursor.sizeInBytes(),
+                isLegacy,
                 !isLegacy && cursor.batch().isControl(),
                 !isLegacy && cursor.batch().isTransactional()
                     ? cursor.batch().producerId()
                     : RecordBatch.NO_PRODUCER_ID));
       }
     } catch (InvalidRecordException e) {
-      throw StorageException.corrupt(path(), String.valueOf(e.getMessage()));
+      if (batches.isEmpty()) {
+        throw StorageException.corrupt(path(), String.valueOf(e.getMessage()));
+      }
     }
     return batches;
   }

@@ -7,6 +7,7 @@ package io.castellan.server.kafka.log;
  *     here too
  * @param lastOffset the last offset, inclusive
  * @param position the batch's byte position within the slice
+ * @param isLegacy whether the magic is below 2
  * @param isControl whether the batch is a transaction marker
  * @param txnProducerId the producer id of a transactional batch, otherwise -1
  */
@@ -15,5 +16,6 @@ public record RecordBatchSummary(
     long lastOffset,
     int position,
     int sizeInBytes,
+    boolean isLegacy,
     boolean isControl,
     long txnProducerId) {}

@@ -1,6 +1,8 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
@@ -183,7 +185,7 @@ final class CachedSharePartition {
                     onRead(
                         handle,
                         epoch,
-                        ErrorCode.UNKNOWN_SERVER_ERROR,
+                        failure == null ? error : RemoteLog.errorOf(failure.getCause()),
                         failure == null ? state : null,
                         found),
                 lane);
@@ -204,15 +206,16 @@ final class CachedSharePartition {
       return;
     }
     boolean needsStartOffset = state.startOffset() == PersistedSharePartitionState.NO_OFFSET;
+    LogView view = handle.view();
     PersistedSharePartitionState initialState;
     try {
       initialState =
           needsStartOffset
               ? state.withStartOffset(
-                  remoteStart != null ? remoteStart.offset() : initialStartOffset(handle))
+                  remoteStart != null ? remoteStart.offset() : initialStartOffset(view))
               : state;
     } catch (StorageException e) {
-      reject(queuedTasks, handle.onReadFailure(handle.view(), e));
+      reject(queuedTasks, handle.onReadFailure(view, e));
       return;
     }
     SharePartition[] self = new SharePartition[1];
@@ -242,18 +245,19 @@ final class CachedSharePartition {
   private void logReadFailure(ErrorCode error) {
     if (error == ErrorCode.INVALID_REQUEST) {
       log.warn(
-          "A share consumer gets no records from a partition for which its group has no state. If it is a member of the group, stop the members and reset the offsets with kafka-share-groups.sh sharePartition={}",
+          "A share consumer gets no records from a partition for which its group has no state."
+              + " If it is a member of the group, stop the members and reset the offsets with"
+              + " kafka-share-groups.sh sharePartition={}",
           key);
-    } else if (error.isRetriable()) {
+    } else if (ShareStatePersister.isUnavailable(error) || error == ErrorCode.FENCED_LEADER_EPOCH) {
       log.debug("Waiting for the share coordinator sharePartition={} error={}", key, error);
     } else {
       log.warn("Failed to load a share partition sharePartition={} error={}", key, error);
     }
   }
 
-  private long initialStartOffset(PartitionHandle handle) {
-    return ShareFetchReader.initialStartOffset(
-        handle.view(), config.get(), lane.clock().wallClockMs());
+  private long initialStartOffset(LogView view) {
+    return ShareFetchReader.initialStartOffset(view, config.get(), lane.clock().wallClockMs());
   }
 
   private void reject(List<QueuedTask> queuedTasks, ErrorCode error) {

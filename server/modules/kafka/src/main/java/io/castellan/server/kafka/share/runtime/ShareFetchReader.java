@@ -173,9 +173,13 @@ final class ShareFetchReader {
       try {
         List<RecordBatchSummary> batches =
             slice.batches(sharePartition.fetchEndOffset(request.maxRecords()));
+        List<AbortedTxn> aborted = config.readCommitted() ? slice.abortedTxns(offset) : List.of();
         List<AcquiredRecords> acquired =
             sharePartition.acquire(
-                request, offset, markSkippedBatches(batches, config, offset, slice), nowMs);
+                request,
+                offset,
+                offsetRanges(batches, aborted, offset, view.logEndOffset()),
+                nowMs);
         if (!acquired.isEmpty()) {
           sliceHandedOff = true;
           return new SharePartitionFetchResult(
@@ -201,17 +205,24 @@ final class ShareFetchReader {
    * to be delivered. Transaction markers are acquired, and the client acknowledges them as gaps.
    * That persists the progress past them, without which the lag would never reach 0.
    */
-  private static List<RecordBatchOffsetRange> markSkippedBatches(
+  static List<RecordBatchOffsetRange> offsetRanges(
       List<RecordBatchSummary> batches,
-      SharePartitionConfig config,
-      long offset,
-      LogSegmentSlice slice) {
-    List<AbortedTxn> aborted = config.readCommitted() ? slice.abortedTxns(offset) : List.of();
+      List<AbortedTxn> aborted,
+      long fetchOffset,
+      long logEndOffset) {
+    long next = fetchOffset;
     List<RecordBatchOffsetRange> fetched = new ArrayList<>(batches.size());
     for (RecordBatchSummary batch : batches) {
+      if (batch.lastOffset() < next || batch.lastOffset() >= logEndOffset) {
+        // The header is damaged, which the next read reports. Its records must not count as a gap.
+        break;
+      }
       boolean skipped =
           !batch.isControl() && aborted.stream().anyMatch(txn -> belongsTo(txn, batch));
-      fetched.add(new RecordBatchOffsetRange(batch.firstOffset(), batch.lastOffset(), skipped));
+      // A compressed message set may hold any offsets before the one in its header.
+      long first = batch.isLegacy() ? next : batch.firstOffset();
+      fetched.add(new RecordBatchOffsetRange(first, batch.lastOffset(), skipped));
+      next = batch.lastOffset() + 1;
     }
     return fetched;
   }
@@ -233,9 +244,12 @@ final class ShareFetchReader {
     int from = -1;
     int until = 0;
     for (RecordBatchSummary batch : batches) {
-      if (batch.lastOffset() >= first && batch.firstOffset() <= last) {
-        from = from < 0 ? batch.position() : from;
-        until = batch.position() + batch.sizeInBytes();
+      if (from < 0 && batch.lastOffset() >= first) {
+        from = batch.position();
+      }
+      until = batch.position() + batch.sizeInBytes();
+      if (batch.lastOffset() >= last) {
+        break;
       }
     }
     return slice.subSlice(from, until - from);

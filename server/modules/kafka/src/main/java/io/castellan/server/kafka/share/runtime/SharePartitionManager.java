@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
@@ -117,20 +118,14 @@ public final class SharePartitionManager implements AutoCloseable {
             holder.run(
                 partition,
                 (sharePartition, handle, config, nowMs) -> {
+                  LogView view = handle.view();
                   SharePartitionFetchResult result;
                   try {
                     result =
                         ShareFetchReader.read(
-                            sharePartition,
-                            handle.view(),
-                            config,
-                            request,
-                            maxBytes,
-                            isRetry,
-                            nowMs);
+                            sharePartition, view, config, request, maxBytes, isRetry, nowMs);
                   } catch (StorageException e) {
-                    result =
-                        SharePartitionFetchResult.empty(handle.onReadFailure(handle.view(), e));
+                    result = SharePartitionFetchResult.empty(handle.onReadFailure(view, e));
                   }
                   if (result.needsRetry()) {
                     loadFromDisk(

@@ -4,9 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.castellan.server.kafka.log.RecordBatchSummary;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
+import io.castellan.server.kafka.share.partition.RecordBatchOffsetRange;
 import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig.AutoOffsetReset;
@@ -28,6 +30,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests share fetches and acknowledgements across leader epoch changes, and the waking of delayed
@@ -96,7 +100,7 @@ class SharePartitionManagerTest {
         partition,
         new ShareFetchAcquireParams(memberId, MAX_LOCKS, 10, true),
         100_000,
-        false,
+        true,
         waiter,
         result -> {
           LogSegmentSlice slice = result.slice();
@@ -238,5 +242,34 @@ class SharePartitionManagerTest {
 
     readError = ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
     assertEquals(ErrorCode.UNKNOWN_SERVER_ERROR, fetch(partition, "a", waiter).error());
+  }
+
+  /** Overwrites a byte of the third batch's offset, length, magic or last offset delta. */
+  @ParameterizedTest
+  @CsvSource({"0, 1", "7, 0", "7, 50", "8, 1", "11, 0", "16, 9", "23, 1"})
+  void deliversTheRecordsBeforeADamagedHeaderAndThenReportsIt(int position, byte value)
+      throws Exception {
+    PartitionHandle partition = broker.lead(0, 1);
+    for (int i = 0; i < 4; i++) {
+      PartitionLeaderFixture.append(partition);
+    }
+    try (FileChannel file = FileChannel.open(broker.firstSegment(0), StandardOpenOption.WRITE)) {
+      file.write(ByteBuffer.wrap(new byte[] {value}), file.size() / 2 + position);
+    }
+
+    assertEquals(2, fetch(partition, "a"));
+    assertEquals(
+        ErrorCode.CORRUPT_MESSAGE, fetch(partition, "a", new ShareFetchWaiter(() -> {})).error());
+  }
+
+  @Test
+  void recordsWithinACompressedMessageSetAreNotTakenForAGap() {
+    List<RecordBatchSummary> headers =
+        List.of(
+            new RecordBatchSummary(4, 4, 0, 90, true, false, -1),
+            new RecordBatchSummary(9, 9, 90, 90, true, false, -1));
+    assertEquals(
+        List.of(new RecordBatchOffsetRange(2, 4, false), new RecordBatchOffsetRange(5, 9, false)),
+        ShareFetchReader.offsetRanges(headers, List.of(), 2, 10));
   }
 }
