@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -202,10 +203,12 @@ class KafkaRequestLimitsTest {
   }
 
   private static void assertRejected(@Nullable Record response) {
-    String text = String.valueOf(response);
-    assertTrue(
-        text.contains("errorCode=42") && !text.contains("errorCode=0"),
-        () -> "%.200s".formatted(text));
+    Stream<Short> errors =
+        response instanceof OffsetFetch.Response offsets
+            ? offsets.groups().stream().map(group -> group.errorCode())
+            : assertInstanceOf(DescribeConfigs.Response.class, response).results().stream()
+                .map(result -> result.errorCode());
+    assertEquals(List.of(ErrorCode.INVALID_REQUEST.code()), errors.distinct().toList());
   }
 
   private void assertLogged(String text) throws Exception {
