@@ -2,10 +2,12 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -28,16 +30,13 @@ final class LogCloser implements AutoCloseable {
       Consumer<@Nullable StorageException> done) {}
 
   private final int maxInFlight;
-  private final LaneGroup threads;
+  private final List<Lane> threads = new ArrayList<>();
   private final Queue<Closing> inFlight = new ArrayDeque<>();
   private int started;
   private boolean logDirectorySynced;
 
   LogCloser(int maxInFlight) {
     this.maxInFlight = maxInFlight;
-    // A task reports its failure through its future.
-    this.threads = new LaneGroup("log-close", maxInFlight, 1, Clock.SYSTEM, (lane, error) -> {});
-    threads.start();
   }
 
   /**
@@ -65,7 +64,19 @@ final class LogCloser implements AutoCloseable {
       DurableFileOps.fsyncParent(log.directory());
       logDirectorySynced = true;
     }
-    return CompletableFuture.runAsync(fsyncs, threads.forHash(started++));
+    return CompletableFuture.runAsync(fsyncs, nextThread());
+  }
+
+  private Lane nextThread() {
+    if (started < maxInFlight) {
+      // A task reports its failure through its future.
+      Lane thread = new Lane("log-close-" + started, 1, Clock.SYSTEM, (lane, error) -> {});
+      // The watchdog must see the fsync, or it would take the waiting lane for deadlocked.
+      thread.markVital();
+      thread.start();
+      threads.add(thread);
+    }
+    return threads.get(started++ % maxInFlight);
   }
 
   private static void finish(Closing closing) {
@@ -81,16 +92,19 @@ final class LogCloser implements AutoCloseable {
       }
       failure = cause;
     }
+    Lane.recordProgress();
     closing.done.accept(failure);
   }
 
   /** Waits for the logs that are still in flight. */
   @Override
   public void close() {
-    try (threads) {
+    try {
       while (!inFlight.isEmpty()) {
         finish(inFlight.remove());
       }
+    } finally {
+      threads.forEach(Lane::close);
     }
   }
 }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.Watchdog;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
@@ -95,6 +97,25 @@ class CleanShutdownTest {
     closed.join();
 
     assertEquals(LOGS, disk.count(fsync));
+  }
+
+  @Test
+  void theWatchdogSeesTheFsyncsAndEachClosedLog() {
+    Lane lane = broker.find(new TopicPartition("t", 0)).lane();
+    Watchdog watchdog = new Watchdog();
+    disk.hangWhen(SimulatedFileOperation.of(Kind.FSYNC, ".log"));
+    CompletableFuture<Void> closed = CompletableFuture.runAsync(broker::close);
+    long before;
+    try {
+      Await.strictly(
+          () -> watchdog.check().stream().anyMatch(s -> s.thread().startsWith("log-close")));
+      before = lane.progress();
+    } finally {
+      disk.heal();
+    }
+    closed.join();
+
+    assertTrue(lane.progress() - before >= LOGS / 4);
   }
 
   @ParameterizedTest
