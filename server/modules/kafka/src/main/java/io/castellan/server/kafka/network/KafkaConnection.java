@@ -153,12 +153,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Returns the memory that a response holds. Records stay in their files until they are sent and
-   * do not count.
+   * Returns the memory that a response holds. Records that are sent from their files do not count.
    */
-  private static int memoryBytes(Object response) {
-    ByteBuf whole = ((OutboundFrame) response).whole();
-    return whole == null ? 0 : whole.readableBytes();
+  static int memoryBytes(Object response) {
+    OutboundFrame frame = (OutboundFrame) response;
+    return frame.sizeInBytes() - frame.insertedBytes();
   }
 
   @Override

@@ -9,14 +9,17 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.RequestHeader;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.JoinGroup;
+import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
 import io.castellan.kafka.protocol.net.UnfinishedFrames;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.lane.Clock;
@@ -24,6 +27,7 @@ import io.castellan.server.net.ConnectionHalfCloseEvent;
 import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.RequestBoundaryFinder;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -216,6 +220,24 @@ class KafkaConnectionTest {
     advanceTime(MAX_IDLE_MS);
 
     assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void theBufferOfAFrameInPartsCountsAsMemory() {
+    var records =
+        new Produce.Request.PartitionProduceData(
+            0, RecordsPayload.of(Unpooled.wrappedBuffer(new byte[100_000])));
+    var topic =
+        new Produce.Request.TopicProduceData("t".repeat(30_000), Uuid.ZERO, List.of(records));
+    OutboundFrame frame =
+        OutboundFrame.request(
+            connection.alloc(),
+            new RequestHeader(ApiKey.PRODUCE, VERSION, 1, "client"),
+            codecs.of(Produce.Request.class, VERSION),
+            new Produce.Request(null, (short) 1, 1, List.of(topic)));
+
+    assertEquals(frame.sizeInBytes() - 100_000, KafkaConnection.memoryBytes(frame));
+    frame.release();
   }
 
   private static SyncGroup.Response syncResponse(int assignmentBytes) {

@@ -106,6 +106,24 @@ class ZeroCopyFetchRecordsTest {
   }
 
   @Test
+  void callerStillOwnsCopiedRecordsIfTheFrameFails() throws Exception {
+    RecordsPayload copied = new ZeroCopyFetchRecords(slice(1000));
+    RecordsPayload tooLarge =
+        RecordsPayload.of(
+            new UnpooledHeapByteBuf(allocator, 0, 0) {
+              @Override
+              public int readableBytes() {
+                return Integer.MAX_VALUE - 1;
+              }
+            });
+
+    assertThrows(IllegalArgumentException.class, () -> send(copied, tooLarge));
+
+    assertTrue(files.get(0).isOpen());
+    copied.release();
+  }
+
+  @Test
   void fallsBackToFileRegionWhenOutOfMemory() throws Exception {
     ByteBuf frame =
         new UnpooledHeapByteBuf(allocator, 16, Integer.MAX_VALUE) {
