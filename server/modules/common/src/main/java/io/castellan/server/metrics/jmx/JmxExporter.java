@@ -112,7 +112,8 @@ public final class JmxExporter implements AutoCloseable {
     if (nowMs >= refreshAtMs) {
       refresh(nowMs);
     }
-    if (nowMs - lastTickMs >= EwmaMeter.TICK_MS) {
+    // The nearest poll, because the one that took the last tick may have been late.
+    if (nowMs - lastTickMs >= EwmaMeter.TICK_MS - UPDATE_INTERVAL_MS / 2) {
       lastTickMs = nowMs;
       long nowNanos = lane.clock().nanoTime();
       exported.forEach(set -> set.tick(nowNanos));

@@ -1,5 +1,6 @@
 package io.castellan.server.metrics.jmx;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.lane.Lane;
@@ -10,6 +11,7 @@ import io.castellan.server.metrics.MetricRegistry;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
@@ -46,6 +48,29 @@ final class JmxExporterTest {
 
       advanceMs(200);
       assertTrue(server.isRegistered(new ObjectName("test:type=Log,name=Size,partition=5099")));
+    } finally {
+      lane.runOnce();
+    }
+  }
+
+  @Test
+  void ratesAreUpdatedEveryFiveSecondsAlsoAfterALatePoll() throws Exception {
+    MBeanServer server = ManagementFactory.getPlatformMBeanServer();
+    ObjectName name = new ObjectName("test:type=Log,name=Rate");
+    AtomicLong count = new AtomicLong();
+    MetricRegistry registry = new MetricRegistry();
+    registry.counter(
+        new MBeanNamePrefix("test", "Log").metric("Rate", "help"), "bytes", count::get);
+    clock.advanceMs(1000 - Math.floorMod(clock.monotonicMs(), 1000));
+
+    try (JmxExporter exporter = new JmxExporter(registry, lane)) {
+      exporter.start();
+      advanceMs(10_005);
+      assertEquals(0.0, server.getAttribute(name, "OneMinuteRate"));
+      count.set(1000);
+      advanceMs(4_995);
+
+      assertTrue((Double) server.getAttribute(name, "OneMinuteRate") > 0);
     } finally {
       lane.runOnce();
     }

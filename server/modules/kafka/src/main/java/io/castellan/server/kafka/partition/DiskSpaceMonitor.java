@@ -129,7 +129,9 @@ final class DiskSpaceMonitor {
     lane.scheduleTick(
         RETRY_MS,
         () -> {
-          check(lane.clock().monotonicMs());
+          // The time at which the tick was due, or a late probe would suppress the next one.
+          long nowMs = lane.clock().monotonicMs();
+          check(nowMs - Math.floorMod(nowMs, RETRY_MS));
           watch(lane);
         });
   }

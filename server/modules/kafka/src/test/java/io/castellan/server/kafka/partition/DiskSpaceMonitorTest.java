@@ -4,18 +4,44 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.castellan.server.kafka.common.LocalFault;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.ManualClock;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class DiskSpaceMonitorTest {
   @TempDir Path root;
+
+  @Test
+  void aLateProbeDoesNotSuppressTheNext() throws IOException {
+    ManualClock clock = new ManualClock();
+    clock.advanceMs(1000 - Math.floorMod(clock.monotonicMs(), 1000));
+    Lane lane = new Lane("checkpoints", 8, clock, (failed, cause) -> {});
+    FaultyDisk disk = FaultyDisk.over(root);
+    disk.failWhen(SimulatedFileOperation.changes(), FaultyDisk.NO_SPACE);
+    DiskSpaceMonitor monitor = new DiskSpaceMonitor(disk.root());
+    monitor.onDiskFull(
+        StorageException.failed("append to", root, new IOException(FaultyDisk.NO_SPACE)),
+        clock.monotonicMs());
+    monitor.watch(lane);
+    clock.advanceMs(1005);
+    lane.runOnce();
+    assertEquals(LocalFault.Kind.DISK_FULL, monitor.fault());
+
+    disk.heal();
+    clock.advanceMs(995);
+    lane.runOnce();
+
+    assertNull(monitor.fault());
+  }
 
   @ParameterizedTest
   @CsvSource({"Disk quota exceeded,DISK_FULL", "Too many open files,NO_DESCRIPTORS"})
