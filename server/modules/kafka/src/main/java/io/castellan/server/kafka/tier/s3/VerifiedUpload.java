@@ -90,10 +90,11 @@ final class VerifiedUpload {
         partChecksum.compareAndSet(checksum, PartChecksum.UNDECIDED);
         throw e;
       }
-      // Stores refuse a trailer in many ways. An outage fails this attempt too, and decides
-      // nothing.
+      // Stores refuse a trailer in many ways, some with the status 500 of an outage.
       sendMultipart(PartChecksum.MD5);
-      if (partChecksum.compareAndSet(checksum, PartChecksum.MD5)) {
+      if (checksum == PartChecksum.UNDECIDED) {
+        partChecksum.compareAndSet(checksum, PartChecksum.DOUBTFUL);
+      } else if (partChecksum.compareAndSet(checksum, PartChecksum.MD5)) {
         log.info(
             "Uploads to {} use MD5, which costs more CPU time than CRC32 reason={}",
             config,
@@ -147,7 +148,7 @@ final class VerifiedUpload {
       if (creations > 1) {
         upload.abortDuplicates(caller);
       }
-      if (checksum == PartChecksum.UNDECIDED) {
+      if (usesCrc && checksum != PartChecksum.CRC32) {
         checkThatCrcIsVerified(id);
       }
       complete(id, sendParts(id, usesCrc));

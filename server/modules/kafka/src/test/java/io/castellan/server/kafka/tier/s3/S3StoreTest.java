@@ -386,6 +386,9 @@ class S3StoreTest {
     s3.respond(error(403, "A"), error(403, "B"), error(403, "C"));
     assertFails("A: Text", () -> store.put("k", TWO_PARTS, NONE));
     assertFails("C: Text", () -> store.put("k", TWO_PARTS, NONE));
+    // Nor does one that ends just before the fallback.
+    s3.respond(error(403, "D"), CREATED, PART, PART, COMPLETED, tail);
+    store.put("k", TWO_PARTS, NONE);
     s3.seen.clear();
     s3.respond(CREATED, error(400, "BadDigest"), part, part, COMPLETED, tail);
     store.put("k", TWO_PARTS, NONE);
@@ -407,6 +410,8 @@ class S3StoreTest {
     for (String[] trial : trials) {
       S3Store store = fixture.open();
       AtomicLong acquired = new AtomicLong();
+      s3.respond(rejected, CREATED, PART, PART, COMPLETED, tail(TWO_PARTS.length));
+      store.put("k", TWO_PARTS, NONE);
       s3.seen.clear();
       s3.respond(trial);
       for (int upload = 0; upload < 2; upload++) {
