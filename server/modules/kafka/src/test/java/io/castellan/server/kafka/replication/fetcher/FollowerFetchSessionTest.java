@@ -2,14 +2,21 @@ package io.castellan.server.kafka.replication.fetcher;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.common.TopicPartition;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FollowerFetchSessionTest {
   private static final Uuid ID = new Uuid(1, 2);
@@ -66,6 +73,79 @@ class FollowerFetchSessionTest {
     FollowerFetchSession.RequestData mixed = next(List.of(entry("a", 0, 1), old), true);
     assertFalse(mixed.usesTopicIds());
     assertEquals("5/0 a@1 old@1 gone:[]", describe(mixed));
+  }
+
+  /**
+   * Invariant: a leader that applies each request has exactly the follower's partitions, and is
+   * sent none that it has already.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void leaderHasTheFollowersPartitionsAfterEveryRequest(long seed) {
+    Random random = new Random(seed);
+    Map<TopicPartition, FollowerFetchSession.Entry> wanted = new LinkedHashMap<>();
+    Map<String, Fetch.Request.Partition> leader = new LinkedHashMap<>();
+    for (int round = 0; round < 1000; round++) {
+      for (int changes = random.nextInt(5); changes > 0; changes--) {
+        int topic = random.nextInt(5);
+        TopicPartition partition = new TopicPartition("t" + topic, 0);
+        wanted.remove(partition);
+        if (random.nextBoolean()) {
+          session.remove(partition);
+        } else {
+          Uuid id = random.nextInt(20) == 0 ? Uuid.ZERO : new Uuid(1 + random.nextInt(2), topic);
+          var entry =
+              new FollowerFetchSession.Entry(partition, id, partition(0, random.nextInt(2)));
+          wanted.put(partition, entry);
+          session.put(entry);
+        }
+        assertEquals(wanted.isEmpty(), session.isEmpty());
+      }
+
+      FollowerFetchSession.RequestData request = session.next(true);
+      apply(request, leader);
+
+      boolean byId = wanted.values().stream().noneMatch(entry -> entry.topicId().isZero());
+      assertEquals(byId, request.usesTopicIds());
+      Map<String, Fetch.Request.Partition> expected = new LinkedHashMap<>();
+      wanted.forEach(
+          (partition, entry) ->
+              expected.put(
+                  byId ? entry.topicId().toString() : partition.topic() + Uuid.ZERO,
+                  entry.partition()));
+      assertEquals(expected, leader, "round " + round);
+      if (request.sessionEpoch() == 0) {
+        assertIterableEquals(expected.keySet(), leader.keySet(), "the last updated comes last");
+      }
+      if (random.nextInt(5) > 0) {
+        session.handleResponse(ErrorCode.NONE, 7);
+      } else {
+        leader.clear();
+        switch (random.nextInt(3)) {
+          case 0 -> session.onFailure();
+          case 1 -> session.handleResponse(ErrorCode.NONE, 0);
+          default -> session.handleResponse(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, 0);
+        }
+      }
+    }
+  }
+
+  /** Applies a request to a leader's session of topics with one partition, in Apache's order. */
+  private static void apply(
+      FollowerFetchSession.RequestData request, Map<String, Fetch.Request.Partition> leader) {
+    if (request.sessionEpoch() == 0) {
+      leader.clear();
+    }
+    for (Fetch.Request.Topic topic : request.topics()) {
+      for (Fetch.Request.Partition sent : topic.partitions()) {
+        Fetch.Request.Partition known = leader.put(topic.topic() + topic.topicId(), sent);
+        // By name, a recreated topic can look unchanged.
+        assertFalse(request.usesTopicIds() && sent.equals(known));
+      }
+    }
+    request
+        .forgotten()
+        .forEach(gone -> assertNotNull(leader.remove(gone.topic() + gone.topicId())));
   }
 
   /**
