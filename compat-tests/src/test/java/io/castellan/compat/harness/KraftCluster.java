@@ -210,11 +210,11 @@ public final class KraftCluster implements AutoCloseable {
     CompletableFuture.allOf(starts.toArray(CompletableFuture<?>[]::new)).join();
   }
 
-  /** Shuts a node down cleanly. */
-  public void stop(int id) {
+  /** Shuts a node down cleanly, and returns the time until its process ended. */
+  public Duration stop(int id) {
     ServerProcess process = process(id);
     node(id).process = null;
-    process.stop();
+    return process.stop();
   }
 
   public void kill(int id) {

@@ -197,9 +197,10 @@ public final class ServerProcess implements AutoCloseable {
               + " s of SIGTERM\n"
               + ServerLogFileTailReader.of(log, 60));
     }
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
     removeShutdownHook();
     checkLog();
-    return Duration.ofNanos(System.nanoTime() - startNanos);
+    return elapsed;
   }
 
   /** Throws if the check of the log is enabled and finds an unexpected error. */

@@ -92,14 +92,15 @@ final class WideClusterBenchmark {
     add("idle CPU ms/s", (total(usage -> usage.cpu().toMillis()) - beforeMs) / REST.toSeconds());
     add("idle memory MiB", total(ProcessResourceUsage::residentBytes) / (1 << 20));
 
-    add("clean stop, s", seconds(() -> cluster.stop(1), () -> awaitReplaced(1)));
+    add("clean stop, s", cluster.stop(1).toNanos() / 1e9 + seconds(() -> awaitReplaced(1)));
     add("restart, s", restartSeconds(1));
 
     // Every node is killed once, so at least one is the active controller.
     List<Double> failovers = new ArrayList<>();
     List<Double> restarts = new ArrayList<>();
     for (int id : List.of(2, 3, 1)) {
-      failovers.add(seconds(() -> cluster.kill(id), () -> awaitReplaced(id)));
+      failovers.add(seconds(cluster.process(id)::kill, () -> awaitReplaced(id)));
+      cluster.kill(id); // Reads its log, which must not be timed.
       restarts.add(restartSeconds(id));
     }
     Collections.sort(failovers);
@@ -176,7 +177,6 @@ final class WideClusterBenchmark {
         what,
         TIMEOUT,
         () -> {
-          BenchmarkMain.sleep(POLL_INTERVAL);
           MetadataResponseData response =
               KafkaRequests.send(
                   cluster.port(askedId),
@@ -190,6 +190,9 @@ final class WideClusterBenchmark {
                   .flatMap(topic -> topic.partitions().stream())
                   .filter(condition)
                   .count();
+          if (matching < PARTITIONS) {
+            BenchmarkMain.sleep(POLL_INTERVAL);
+          }
           return matching == PARTITIONS;
         });
   }
