@@ -157,10 +157,15 @@ public final class LogView {
     return latestView.get().truncationCount != truncationCount;
   }
 
-  /** Returns true if a truncation, even one that is still running, can explain a failed read. */
-  boolean mayBeTruncated() {
+  /**
+   * Returns true if a truncation, even one that is still running, or the segment's replacement can
+   * explain a failed read.
+   */
+  boolean mayHaveChanged(LogSegment segment) {
     LogView latest = latestView.get();
-    return latest.truncating || latest.truncationCount != truncationCount;
+    return latest.truncating
+        || latest.truncationCount != truncationCount
+        || latest.segments[latest.floorIndex(segment.baseOffset())] != segment;
   }
 
   /**

@@ -9,6 +9,8 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.storage.StorageException;
 import java.io.EOFException;
+import java.nio.channels.ClosedChannelException;
+import java.nio.file.FileSystemException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,12 +36,15 @@ public final class ReadErrors {
     while (index < segments.length && !segments[index].path().equals(failure.path())) {
       index++;
     }
-    if (view.mayBeTruncated()) {
+    if (index < segments.length && view.mayHaveChanged(segments[index])) {
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
-    // The AMQP server's logs are salvaged without an operator.
+    // A file that cannot be opened, or has been closed, may be sound, and the remedy would give it
+    // up. The AMQP server's logs are salvaged without an operator.
     if (index == segments.length
         || failure.isRetriable()
+        || failure.getCause() instanceof FileSystemException
+        || failure.getCause() instanceof ClosedChannelException
         || LogCluster.isPrivate(partition.topic())) {
       log.error("Failed to read the log partition={}", partition, failure);
       return ErrorCode.KAFKA_STORAGE_ERROR;

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,20 +19,55 @@ class ReadErrorsTest {
 
   @Test
   void diskErrorIsPermanentOnlyWhileItLasts() throws Exception {
+    assertEquals(
+        List.of(30),
+        secondsReportedAsDamage(
+            new IOException("Input/output error"),
+            IntStream.concat(IntStream.rangeClosed(0, 30), IntStream.of(100))));
+  }
+
+  @Test
+  void occasionalDiskErrorsAreNotDamage() throws Exception {
+    assertEquals(
+        List.of(),
+        secondsReportedAsDamage(new IOException("Input/output error"), IntStream.of(0, 40, 80)));
+  }
+
+  @Test
+  void fileThatCannotBeOpenedIsNotDamaged() throws Exception {
+    assertEquals(
+        List.of(),
+        secondsReportedAsDamage(new AccessDeniedException("file"), IntStream.range(0, 40)));
+  }
+
+  private List<Integer> secondsReportedAsDamage(IOException cause, IntStream seconds)
+      throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       LogView view = test.log.view();
-      var failure =
-          StorageException.failed(
-              "read", view.segments()[0].path(), new IOException("Input/output error"));
+      var failure = StorageException.failed("read", view.segments()[0].path(), cause);
+      return seconds
+          .filter(
+              second ->
+                  ReadErrors.report(test.log.topicPartition(), view, failure, second * 1000L)
+                      == ErrorCode.CORRUPT_MESSAGE)
+          .boxed()
+          .toList();
+    }
+  }
+
+  @Test
+  void readOfAReplacedSegmentDoesNotBlameItsSuccessor() throws Exception {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      test.append(PartitionLogFixture.batch(1, "a"));
+      LogView view = test.log.view();
+      Path file = view.segments()[0].path();
+      Files.delete(file);
+      test.allowRepair();
+      test.log.repair();
       assertEquals(
-          List.of(
-              ErrorCode.KAFKA_STORAGE_ERROR,
-              ErrorCode.KAFKA_STORAGE_ERROR,
-              ErrorCode.CORRUPT_MESSAGE,
-              ErrorCode.KAFKA_STORAGE_ERROR),
-          Stream.of(0, 29_000, 30_000, 100_000)
-              .map(nowMs -> ReadErrors.report(test.log.topicPartition(), view, failure, nowMs))
-              .toList());
+          ErrorCode.KAFKA_STORAGE_ERROR,
+          ReadErrors.report(
+              test.log.topicPartition(), view, StorageException.corrupt(file, "magic")));
     }
   }
 

@@ -245,7 +245,6 @@ public final class ListOffsetsHandler
                           ? ErrorCode.REQUEST_TIMED_OUT
                           : RemoteLog.errorOf(failure.getCause())));
     } catch (StorageException e) {
-
       return CompletableFuture.completedFuture(
           errorResult(requested, partition.onReadFailure(view, e)));
     }

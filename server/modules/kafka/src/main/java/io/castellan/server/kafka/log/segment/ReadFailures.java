@@ -8,19 +8,25 @@ import org.jspecify.annotations.Nullable;
  * @param isReportDue whether the last one is the first of its half minute, because clients retry at
  *     once
  */
-public record ReadFailures(long firstMs, long lastMs, boolean isReportDue) {
+public record ReadFailures(long firstMs, long lastMs, long count, boolean isReportDue) {
   private static final long PERIOD_MS = 30_000;
+
+  /** Reads may have succeeded between fewer failures than these. */
+  private static final int MIN_LASTING_COUNT = 10;
 
   static ReadFailures add(@Nullable ReadFailures series, long nowMs) {
     return series == null || nowMs - series.lastMs > 2 * PERIOD_MS
-        ? new ReadFailures(nowMs, nowMs, true)
+        ? new ReadFailures(nowMs, nowMs, 1, true)
         : new ReadFailures(
-            series.firstMs, nowMs, series.period(nowMs) > series.period(series.lastMs));
+            series.firstMs,
+            nowMs,
+            series.count + 1,
+            series.period(nowMs) > series.period(series.lastMs));
   }
 
   /** Returns whether retries have failed for too long to blame a passing fault of the disk. */
   public boolean isLasting() {
-    return period(lastMs) > 0;
+    return period(lastMs) > 0 && count >= MIN_LASTING_COUNT;
   }
 
   private long period(long timeMs) {
