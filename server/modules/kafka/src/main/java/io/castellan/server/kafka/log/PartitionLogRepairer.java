@@ -8,6 +8,7 @@ import io.castellan.server.kafka.log.segment.LogSegmentRepairer;
 import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
+import io.netty.buffer.Unpooled;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -127,8 +128,9 @@ final class PartitionLogRepairer {
     if (segment.sizeInBytes() > 0) {
       owner.onRecordsLost(segment.baseOffset());
     }
-    LogSegment markers = keepMarkers(segment, nextOffset);
-    segments.substitute(segment, markers);
+    LogSegment kept =
+        segment == segments.first() ? keepLogStart(segment) : keepMarkers(segment, nextOffset);
+    segments.substitute(segment, kept);
     publish.run();
     segment.releaseByOwner();
     warn(
@@ -137,9 +139,28 @@ final class PartitionLogRepairer {
         segment.path(),
         segment.baseOffset(),
         nextOffset);
-    if (markers == null) {
+    if (kept == null) {
       segment.deleteFiles();
     }
+  }
+
+  /**
+   * Returns an empty segment in place of a damaged first one, or null. If the log start offset
+   * rose, the consumers at the damage would be out of range, and by default skip to the log's end.
+   */
+  private @Nullable LogSegment keepLogStart(LogSegment deleted) {
+    if (!deleted.hasFailedRead() || config.tiering().enabled()) {
+      return null;
+    }
+    LogSegment kept =
+        LogSegmentRepairer.rewrite(
+            deleted,
+            List.of(),
+            config.indexIntervalBytes(),
+            (ranges, index) -> Unpooled.EMPTY_BUFFER);
+    // Retention goes by this time.
+    kept.setLastModifiedMs(Math.max(deleted.maxTimestamp().timestamp(), 0));
+    return kept;
   }
 
   /**

@@ -116,6 +116,21 @@ class DamagedSegmentTest {
   }
 
   @Test
+  void consumersStayInRangeWhenTheOldestSegmentIsGivenUp() throws Exception {
+    try (var broker = new TestBrokerWithoutZooKeeper(dir);
+        var client = new RawKafkaClient(broker.address())) {
+      broker.createTopic("t", 1, CONFIG);
+      produce(client, 0, RECORDS);
+      Path file = broker.partition("t", 0).view().segments()[0].path();
+      apply(Damage.ZEROS, file, 2);
+      assertEquals(CORRUPT, fetch(client, 12, 0, 2).errorCode());
+
+      Files.move(file, dir.resolve("damaged"));
+      Await.strictly(() -> firstOffset(fetch(client, 12, 0, 2)) == 5);
+    }
+  }
+
+  @Test
   @Tag("slow")
   void replicatedSegmentIsFetchedAgain() throws Exception {
     try (var cluster = new ThreeBrokerTestCluster(dir, Map.of());
