@@ -36,7 +36,8 @@ public interface CoordinatorLog {
    * Reads the log from its start up to the end that it has at the time of the call. Blocks the
    * calling thread on disk I/O.
    *
-   * @return {@code NONE}, or the error that stopped the read
+   * @return {@code NONE}, or the error that stopped the read, which is {@code CORRUPT_MESSAGE} if
+   *     it takes an operator to repair the log
    */
   ErrorCode read(int partition, BatchSink sink);
 

@@ -79,6 +79,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     int leaderEpoch = ANY_EPOCH;
     boolean loading;
 
+    /** What requests get while the shard is loading. */
+    ErrorCode loadError = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+
     /**
      * Incremented at the start of each load, so that the results of superseded loads are ignored.
      */
@@ -233,9 +236,14 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    */
   private void scheduleReload(PartitionContext context, ErrorCode outcome) {
     long backoffMs = BACKOFF.delayMs(++context.failedLoads);
+    // Clients would retry CORRUPT_MESSAGE from a coordinator silently.
+    context.loadError =
+        outcome == ErrorCode.CORRUPT_MESSAGE
+            ? ErrorCode.UNKNOWN_SERVER_ERROR
+            : ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     log.error(
-        "Failed to load coordinator state, will retry; clients get COORDINATOR_LOAD_IN_PROGRESS"
-            + " until then topic={} partition={} error={} retryInMs={}",
+        "Failed to load coordinator state, will retry; clients get {} until then topic={} partition={} error={} retryInMs={}",
+        context.loadError,
         topic,
         context.partition,
         outcome,
@@ -307,6 +315,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
 
   private void unload(PartitionContext context) {
     context.loading = false;
+    context.loadError = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     context.earlyMarkers.clear();
     S shard = context.shard;
     if (shard == null) {
@@ -334,8 +343,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    * Submits a task to a shard. Thread-safe.
    *
    * @param onError called instead of the task with {@code NOT_COORDINATOR}, {@code
-   *     COORDINATOR_LOAD_IN_PROGRESS}, or {@code COORDINATOR_NOT_AVAILABLE} if the lane's queue is
-   *     full
+   *     COORDINATOR_LOAD_IN_PROGRESS}, {@code UNKNOWN_SERVER_ERROR} if the log is damaged, or
+   *     {@code COORDINATOR_NOT_AVAILABLE} if the lane's queue is full
    */
   public void submit(int partition, Task<S> task, Consumer<ErrorCode> onError) {
     PartitionContext context = contexts.get(partition);
@@ -399,7 +408,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
           if (context.shard != null) {
             run(context, task, rejection -> {});
           } else if (context.loading && firstError == ErrorCode.NONE) {
-            error = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
+            error = context.loadError;
           }
           runOnNext(allContexts, index + 1, error, task, onComplete);
         });
@@ -442,8 +451,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private void run(PartitionContext context, Task<S> task, Consumer<ErrorCode> onError) {
     S shard = context.shard;
     if (shard == null) {
-      onError.accept(
-          context.loading ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR);
+      onError.accept(context.loading ? context.loadError : ErrorCode.NOT_COORDINATOR);
       return;
     }
     if (!tryRun(context, shard, task, false)) {

@@ -15,15 +15,12 @@ import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The coordinator log backed by this broker's partitions of an internal topic. */
 public final class LocalCoordinatorLog implements CoordinatorLog {
-  private static final Logger log = LoggerFactory.getLogger(LocalCoordinatorLog.class);
-
   /**
    * The upper limit on one log read. Larger reads are no faster and increase heap usage during
    * startup.
@@ -105,11 +102,13 @@ public final class LocalCoordinatorLog implements CoordinatorLog {
           // There is nothing more to read, because compaction removed the remaining records.
           return ErrorCode.NONE;
         }
+        Path file = slice.path();
         long next = readBatches(slice, buffer.clear(), offset, sink);
         // Check that the next offset advances and stays within the log, because a corrupt batch
         // header can hold any last offset.
         if (next <= offset || (next > end && next > handle.view().logEndOffset())) {
-          throw new IOException(
+          throw StorageException.corrupt(
+              file,
               "Corrupt batch at offset "
                   + offset
                   + ": the next offset, "
@@ -120,17 +119,7 @@ public final class LocalCoordinatorLog implements CoordinatorLog {
       }
       return ErrorCode.NONE;
     } catch (StorageException e) {
-      // The runtime retries in either case, and so loads the log once it has been repaired.
-      handle.onReadFailure(view, e);
-      return ErrorCode.KAFKA_STORAGE_ERROR;
-    } catch (IOException | InvalidRecordException e) {
-      log.error(
-          "Failed to read the coordinator log; check the log directory for disk errors topic={}"
-              + " partition={}",
-          topic,
-          partition,
-          e);
-      return ErrorCode.KAFKA_STORAGE_ERROR;
+      return handle.onReadFailure(view, e);
     } finally {
       buffer.release();
     }
@@ -175,8 +164,7 @@ public final class LocalCoordinatorLog implements CoordinatorLog {
    * offset that follows the last of these batches.
    */
   private static long readBatches(
-      LogSegmentSlice slice, ByteBuf buffer, long offset, BatchSink sink)
-      throws IOException, InvalidRecordException {
+      LogSegmentSlice slice, ByteBuf buffer, long offset, BatchSink sink) {
     try {
       int size = slice.sizeInBytes();
       buffer.ensureWritable(size);
@@ -192,6 +180,10 @@ public final class LocalCoordinatorLog implements CoordinatorLog {
       }
       sink.onBatches(buffer.writerIndex(wholeBytes));
       return next;
+    } catch (IOException e) {
+      throw StorageException.failed("read", slice.path(), e);
+    } catch (InvalidRecordException e) {
+      throw StorageException.corrupt(slice.path(), String.valueOf(e.getMessage()));
     } finally {
       slice.release();
     }

@@ -482,6 +482,20 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
+  void damagedLogFailsRequestsUntilItIsRepaired() {
+    log.readError = ErrorCode.CORRUPT_MESSAGE;
+    lead(3, 0);
+    runtime.submit(
+        3, (shard, nowMs, out) -> results.add("ran"), error -> results.add(error.name()));
+    log.readError = ErrorCode.NONE;
+    awaitNextLoad(1000);
+    runtime.submit(
+        3, (shard, nowMs, out) -> results.add("ran"), error -> results.add(error.name()));
+    drain();
+    assertEquals(List.of("UNKNOWN_SERVER_ERROR", "ran"), results);
+  }
+
+  @Test
   void stopsRetryingLoadAfterResignation() {
     log.readError = ErrorCode.KAFKA_STORAGE_ERROR;
     lead(3, 0);

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.partition.ReplicaManagerFixture;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -58,15 +59,30 @@ class LocalCoordinatorLogTest {
   }
 
   @Test
-  void corruptBatchHeaderIsStorageError() throws IOException {
-    corruptFirstBatch(MAGIC_POSITION, (byte) 99);
-    assertEquals(List.of(), read(ErrorCode.KAFKA_STORAGE_ERROR));
+  void corruptBatchHeaderIsDamage() throws IOException {
+    corrupt(MAGIC_POSITION, (byte) 99);
+    assertEquals(List.of(), read(ErrorCode.CORRUPT_MESSAGE));
   }
 
   @Test
-  void readReturnsStorageErrorIfBatchClaimsOffsetBeyondLogEnd() throws IOException {
-    corruptFirstBatch(LAST_OFFSET_DELTA_POSITION, (byte) 1);
-    read(ErrorCode.KAFKA_STORAGE_ERROR);
+  void offsetBeyondLogEndIsDamage() throws IOException {
+    corrupt(LAST_OFFSET_DELTA_POSITION, (byte) 1);
+    read(ErrorCode.CORRUPT_MESSAGE);
+  }
+
+  @Test
+  void corruptHeaderWithinAReadIsDamage() throws IOException {
+    log =
+        new LocalCoordinatorLog(
+            PARTITION.topic(),
+            partitions.replicaManager.registry(),
+            PartitionAppendRequest.ACKS_ALL,
+            1000,
+            10_000);
+    int twoBatches = (int) Files.size(segment());
+    partitions.append(PARTITION, "third");
+    corrupt(twoBatches + MAGIC_POSITION, (byte) 99);
+    read(ErrorCode.CORRUPT_MESSAGE);
   }
 
   private List<Long> read(ErrorCode expected) {
@@ -75,10 +91,12 @@ class LocalCoordinatorLogTest {
     return offsets;
   }
 
-  /** Overwrites one byte of the first batch. */
-  private void corruptFirstBatch(int position, byte value) throws IOException {
-    Path segment = dir.resolve(PARTITION + "/00000000000000000000.log");
-    try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+  private Path segment() {
+    return dir.resolve(PARTITION + "/00000000000000000000.log");
+  }
+
+  private void corrupt(int position, byte value) throws IOException {
+    try (FileChannel file = FileChannel.open(segment(), StandardOpenOption.WRITE)) {
       file.write(ByteBuffer.wrap(new byte[] {value}), position);
     }
   }
