@@ -3,12 +3,20 @@ package io.castellan.server.accident;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.balance.LoadSnapshot;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.kafka.broker.RawKafkaClient;
+import io.castellan.server.kafka.broker.SampleKafkaRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.testing.Await;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -123,6 +131,22 @@ class TieredAccidentsTest {
       tier.create("new", tier.broker);
       tier.write("new", "y");
       tier.awaitProblem("lacks the segments that were uploaded earlier");
+      try (var client =
+          new RawKafkaClient(
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), tier.broker.port("kafka")))) {
+        // CORRUPT_MESSAGE would stop the consumer.
+        var fetch = SampleKafkaRequests.fetch("old", Uuid.ZERO, 0, 0, -1, -1, 0);
+        Await.strictly(
+            () ->
+                client
+                        .sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetch)
+                        .responses()
+                        .get(0)
+                        .partitions()
+                        .get(0)
+                        .errorCode()
+                    == ErrorCode.UNKNOWN_SERVER_ERROR.code());
+      }
       long records = metadataRecords(tier);
       tier.admin().deleteTopics(List.of("old")).all().get();
       tier.write("t", "c");

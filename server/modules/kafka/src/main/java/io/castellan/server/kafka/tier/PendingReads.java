@@ -7,6 +7,7 @@ import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.objectstore.DamageException;
+import io.castellan.server.objectstore.MissingObjectException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -140,6 +141,13 @@ final class PendingReads {
       return reader.read(key.offset, maxBytes, key.isolation);
     } catch (DamageException | EOFException e) {
       // It may be only the transfer or the cached copy, which has been discarded.
+      return reader.read(key.offset, maxBytes, key.isolation);
+    } catch (MissingObjectException e) {
+      // An object is lost only if this is the right store, and the leader has not just deleted it.
+      if (!context.storeCheck.passes()) {
+        throw new IOException(e.getMessage(), e);
+      }
+      context.await(context.metadata.catchUp(partition));
       return reader.read(key.offset, maxBytes, key.isolation);
     }
   }

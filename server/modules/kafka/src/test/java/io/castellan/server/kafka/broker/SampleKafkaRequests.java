@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topicId the ID of {@link #TOPIC}, which has two partitions with records
  */
-record SampleKafkaRequests(Uuid topicId) {
+public record SampleKafkaRequests(Uuid topicId) {
   static final String TOPIC = "known";
   static final String GROUP = "group";
 
@@ -248,7 +248,7 @@ record SampleKafkaRequests(Uuid topicId) {
         .toList();
   }
 
-  static Fetch.Request fetch(
+  public static Fetch.Request fetch(
       String topic, Uuid id, int partition, long offset, int epoch, int lastEpoch, int isolation) {
     return fetch(
         0,
