@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 /** Provides the effective config of share groups. Thread-safe. */
 final class ShareGroupConfigProvider {
   private final Supplier<Settings> brokerConfig;
+  private final Supplier<ClusterImage> cluster;
   private final GroupConfigCache<ParsedConfig> configs;
 
   private record ParsedConfig(
@@ -20,12 +21,16 @@ final class ShareGroupConfigProvider {
 
   ShareGroupConfigProvider(Supplier<Settings> brokerConfig, Supplier<ClusterImage> cluster) {
     this.brokerConfig = brokerConfig;
+    this.cluster = cluster;
     this.configs = new GroupConfigCache<>(brokerConfig, cluster, ShareGroupConfigProvider::parse);
   }
 
   /** Returns the config that governs how records are delivered to the share group's consumers. */
   SharePartitionConfig partitionConfig(String groupId) {
-    return configs.get(groupId).partitionConfig;
+    SharePartitionConfig config = configs.get(groupId).partitionConfig;
+    return config.deadLettersEnabled() && !cluster.get().supportsDeadLetters()
+        ? config.withoutDeadLetters()
+        : config;
   }
 
   /** Returns the group's dead-letter queue config. */

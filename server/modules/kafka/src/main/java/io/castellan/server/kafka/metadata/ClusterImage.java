@@ -3,6 +3,7 @@ package io.castellan.server.kafka.metadata;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.dynamic.ConfigEntity;
@@ -169,6 +170,17 @@ public final class ClusterImage {
   public boolean supportsCordons() {
     return features.levels().getOrDefault(MetadataVersion.FEATURE_NAME, Integer.MAX_VALUE)
         >= MetadataVersion.V4_3_IV0.level();
+  }
+
+  /**
+   * Returns whether share groups may use dead-letter topics, which needs {@code share.version} 2.
+   * Clusters below {@code metadata.version} 4.4 have level 1 by default, and may depend on these
+   * topics since an earlier release.
+   */
+  public boolean supportsDeadLetters() {
+    return features.levels().getOrDefault(Feature.SHARE_VERSION.featureName(), 0) >= 2
+        || features.levels().getOrDefault(MetadataVersion.FEATURE_NAME, 0)
+            < MetadataVersion.V4_4_IV0.level();
   }
 
   /** Returns whether a broker has reported that all its log directories are cordoned (KIP-1066). */

@@ -3,15 +3,21 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.GroupConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.ShareGroupDeadLetterSettings;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
+import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ShareGroupConfigProviderTest {
   private Settings broker = broker(Map.of());
@@ -45,6 +51,23 @@ class ShareGroupConfigProviderTest {
                 "errors.deadletterqueue.topic.name.prefix", "lost.",
                 "errors.deadletterqueue.auto.create.topics.enable", "true"));
     assertEquals(new ShareGroupDeadLetterSettings("lost.", true), provider.deadLetterTopics());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"V4_4_IV0, 2, true", "V4_4_IV0, 1, false", "V4_3_IV0, 1, true"})
+  void deadLettersFollowTheShareVersion(MetadataVersion version, int level, boolean enabled) {
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
+    delta.setFeatures(
+        new FinalizedFeatures(
+            1, Map.of("metadata.version", (int) version.level(), "share.version", level)));
+    delta.putConfig(
+        ConfigEntity.Type.GROUP.named("g"), Map.of("errors.deadletterqueue.topic.name", "dlq.g"));
+    ClusterImage image = ClusterImage.empty("c").apply(delta);
+    assertEquals(
+        enabled,
+        new ShareGroupConfigProvider(() -> broker, () -> image)
+            .partitionConfig("g")
+            .deadLettersEnabled());
   }
 
   @Test

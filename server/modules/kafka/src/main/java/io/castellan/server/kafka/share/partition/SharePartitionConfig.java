@@ -23,6 +23,17 @@ public record SharePartitionConfig(
     boolean deadLettersEnabled,
     AutoOffsetReset autoOffsetReset) {
 
+  public SharePartitionConfig withoutDeadLetters() {
+    return new SharePartitionConfig(
+        lockDurationMs,
+        maxLocks,
+        deliveryLimit,
+        renewEnabled,
+        readCommitted,
+        false,
+        autoOffsetReset);
+  }
+
   /** Creates a share partition config in which dead-lettering is disabled. */
   public SharePartitionConfig(
       int lockDurationMs,
