@@ -17,6 +17,7 @@ import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
 import io.castellan.kafka.protocol.message.SaslHandshake;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.io.EOFException;
 import java.io.IOException;
@@ -41,8 +42,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Sends each {@link BlankRequest} of every API at every version, and expects a response that
- * explains itself.
+ * Sends each {@link BlankRequest} of every API at its first and last version, or at all of them in
+ * the full matrix, and expects a response that explains itself.
  */
 @Tag("slow")
 @Tag("both-modes")
@@ -158,7 +159,9 @@ class BlankRequestsTest {
     for (ApiKey api : advertisedApis(connector)) {
       String what = api.name();
       try (RawKafkaClient client = connector.call()) {
-        for (int version = api.minVersion(); version <= api.maxVersion(); version++) {
+        int step =
+            CompatibilityMatrix.isFull() ? 1 : Math.max(1, api.maxVersion() - api.minVersion());
+        for (int version = api.minVersion(); version <= api.maxVersion(); version += step) {
           for (BlankRequest blank : BlankRequest.values()) {
             what = api + " v" + version + " " + blank;
             String response = call(client, api, version, blank.of(api, version, topicId));
