@@ -32,7 +32,8 @@ public record FieldSchema(
     return tag >= 0;
   }
 
-  boolean isErrorCode() {
+  /** Returns whether this field holds the error code of its struct. */
+  public boolean isErrorCode() {
     return type == FieldType.Scalar.INT16
         && (name.equals("errorCode") || name.equals("partitionErrorCode"));
   }

@@ -55,6 +55,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** The controller listeners, and the table of the APIs that they serve. */
@@ -68,13 +69,14 @@ final class ControllerServer implements AutoCloseable {
   private final List<KafkaListener> listeners = new ArrayList<>();
   private final Closer resources = new Closer();
 
-  ControllerServer(BrokerConfig config, QuorumController controller, Codecs codecs) {
+  ControllerServer(
+      BrokerConfig config, QuorumController controller, Codecs codecs, BooleanSupplier caughtUp) {
     this.config = config;
     this.settings = requireNonNull(config.kraft());
     this.controller = controller;
     this.codecs = codecs;
     AclAuthorizer acls =
-        config.authorizer() == null ? null : new AclAuthorizer(config.authorizer());
+        config.authorizer() == null ? null : new AclAuthorizer(config.authorizer(), caughtUp);
     if (acls != null) {
       KafkaAclSnapshot unknown = untilLoaded(requireNonNull(config.authorizer()));
       acls.setAclSource(

@@ -153,7 +153,9 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     // Each client takes this when it is created, so it is set before Raft starts to connect.
     outgoing = listenerConfig.connecting();
     ControllerServer server =
-        role == null ? null : resources.add(new ControllerServer(config, role, codecs));
+        role == null
+            ? null
+            : resources.add(new ControllerServer(config, role, codecs, loader.caughtUp()::isDone));
     controllers =
         new ControllerFinder(
             settings.nodeId(),

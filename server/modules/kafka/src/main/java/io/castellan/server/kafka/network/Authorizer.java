@@ -59,6 +59,11 @@ public interface Authorizer {
   /** Returns whether ACLs are enforced. */
   boolean isConfigured();
 
+  /** Returns false while a controller that has just started may lack some of the ACLs. */
+  default boolean isLoaded() {
+    return true;
+  }
+
   /**
    * Returns whether the client may perform the operation. A denial is logged with the request's
    * API.

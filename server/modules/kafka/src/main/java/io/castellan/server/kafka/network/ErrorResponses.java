@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  * defaults.
  */
 public final class ErrorResponses {
-  private static final Set<String> ERROR_FIELDS = Set.of("errorCode", "partitionErrorCode");
-
   /** The fields by which a client matches a response's entry to its request's. */
   private static final Set<String> KEY_FIELDS =
       Set.of(
@@ -95,12 +93,12 @@ public final class ErrorResponses {
     // Java's admin client finds the error of a reassignment only for the partitions that are
     // listed.
     boolean needsEntries =
-        schema.fixed().stream().noneMatch(ErrorResponses::isError)
+        schema.fixed().stream().noneMatch(FieldSchema::isErrorCode)
             || source instanceof AlterPartitionReassignments.Request;
     @Nullable Object[] values = schema.defaults();
     for (FieldSchema field : schema.fixed()) {
       Object value = null;
-      if (isError(field)) {
+      if (field.isErrorCode()) {
         errors++;
         value = error.code();
       } else if (field.name().equals("errorMessage")) {
@@ -170,14 +168,10 @@ public final class ErrorResponses {
     }
   }
 
-  private static boolean isError(FieldSchema field) {
-    return ERROR_FIELDS.contains(field.name());
-  }
-
   private static boolean holdsErrors(FieldSchema field) {
     MessageSchema entry = entrySchema(field);
     return entry != null
-        && entry.fixed().stream().anyMatch(inner -> isError(inner) || holdsErrors(inner));
+        && entry.fixed().stream().anyMatch(inner -> inner.isErrorCode() || holdsErrors(inner));
   }
 
   private static @Nullable MessageSchema entrySchema(FieldSchema field) {

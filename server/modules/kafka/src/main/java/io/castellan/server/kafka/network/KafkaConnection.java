@@ -232,8 +232,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
               listenerContext.authorizer(), identity(), header.apiKey());
       if (denial == null) {
         dispatch(ctx, served.binding(), served.metrics(), header, frame);
-      } else {
+      } else if (listenerContext.authorizer().isLoaded()) {
         deny(ctx, served, header, frame, denial);
+      } else {
+        // The denial may be wrong, and would stop the Apache Kafka node that receives it.
+        frame.release();
+        closeWithReason(denial + " in the ACLs that have been loaded so far");
       }
       return;
     }

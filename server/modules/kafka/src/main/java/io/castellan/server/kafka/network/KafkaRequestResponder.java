@@ -1,6 +1,9 @@
 package io.castellan.server.kafka.network;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.storage.StorageException;
+import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -39,11 +42,21 @@ public interface KafkaRequestResponder<R extends Record> {
 
   /**
    * Logs a handler's unexpected exception, and fails the request with {@code UNKNOWN_SERVER_ERROR}.
+   * That is final, so the connection is closed instead where the request must be repeated: a
+   * controller's command, a transaction's marker, and any request that met a stopping thread or a
+   * passing fault of the storage.
    */
   default void fail(RequestContext context, Throwable cause) {
     LoggerFactory.getLogger(KafkaRequestResponder.class)
         .error("Unexpected error while handling a Kafka request request=[{}]", context, cause);
-    sendError(ErrorCode.UNKNOWN_SERVER_ERROR);
+    if (KafkaResourceLimits.isControlPlane(context.api())
+        || context.api() == ApiKey.WRITE_TXN_MARKERS
+        || cause instanceof RejectedExecutionException
+        || (cause instanceof StorageException storage && storage.isRetriable())) {
+      close("the request failed, and must be repeated");
+    } else {
+      sendError(ErrorCode.UNKNOWN_SERVER_ERROR);
+    }
   }
 
   /**

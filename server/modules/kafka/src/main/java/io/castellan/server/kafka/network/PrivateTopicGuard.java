@@ -19,6 +19,11 @@ public record PrivateTopicGuard(Authorizer acls, String interBrokerListener) imp
   }
 
   @Override
+  public boolean isLoaded() {
+    return acls.isLoaded();
+  }
+
+  @Override
   public boolean isSuperUser(KafkaConnectionIdentity identity) {
     return acls.isSuperUser(identity);
   }

@@ -10,6 +10,7 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.JoinGroup;
 import io.castellan.kafka.protocol.message.Produce;
@@ -21,7 +22,14 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.kafka.security.KafkaAclEntry;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.KafkaAclSnapshot;
+import io.castellan.server.kafka.security.ResourcePattern;
+import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.security.runtime.AclAuthorizer;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.ConnectionHalfCloseEvent;
 import io.castellan.server.net.InboundBackpressureHandler;
@@ -38,8 +46,14 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests delayed requests on a connection whose client has stopped sending or reading, with a mock
@@ -56,6 +70,11 @@ class KafkaConnectionTest {
   private final List<KafkaRequestResponder<JoinGroup.Response>> joins = new ArrayList<>();
   private final List<KafkaRequestResponder<SyncGroup.Response>> syncs = new ArrayList<>();
 
+  private RuntimeException failure = new IllegalStateException("a bug");
+  private final AtomicBoolean aclsLoaded = new AtomicBoolean();
+  private final AclAuthorizer authorizer =
+      new AclAuthorizer(new AuthorizerSettings(Set.of(), false), aclsLoaded::get);
+
   KafkaConnectionTest() {
     KafkaApiHandlerRegistry handlers = new KafkaApiHandlerRegistry();
     handlers.<JoinGroup.Request, JoinGroup.Response>register(
@@ -65,7 +84,12 @@ class KafkaConnectionTest {
     handlers.<DescribeGroups.Request, DescribeGroups.Response>register(
         DescribeGroups.Request.class,
         (context, request, responder) -> {
-          throw new IllegalStateException("a bug");
+          throw failure;
+        });
+    handlers.<ControlledShutdown.Request, ControlledShutdown.Response>register(
+        ControlledShutdown.Request.class,
+        (context, request, responder) -> {
+          throw failure;
         });
     KafkaConnectionIdentity identity =
         new KafkaConnectionIdentity(
@@ -80,7 +104,7 @@ class KafkaConnectionTest {
             new SocketServerMetrics(),
             new AdvertisedListenerChecker(),
             startupGate,
-            Authorizer.ALLOW_ALL,
+            authorizer,
             ClientQuotaManager.none());
     InboundBackpressureHandler backpressure =
         new InboundBackpressureHandler(connection, RequestBoundaryFinder.lengthPrefixed(1));
@@ -182,6 +206,54 @@ class KafkaConnectionTest {
             .map(group -> group.groupId() + " " + group.errorCode())
             .toList());
     assertTrue(connection.isOpen());
+  }
+
+  @Test
+  void requestThatMeetsAStoppingThreadIsRepeated() {
+    startupGate.open();
+    failure = new RejectedExecutionException();
+    send(
+        ApiKey.DESCRIBE_GROUPS,
+        DescribeGroups.Request.class,
+        new DescribeGroups.Request(List.of("a"), false));
+    advanceTime(0);
+
+    assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void controlRequestThatThrowsIsRepeated() {
+    aclsLoaded.set(true);
+    authorizer.setAclSource(
+        () ->
+            KafkaAclSnapshot.of(
+                Map.of(
+                    new ResourcePattern(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME, false),
+                    Set.of(new KafkaAclEntry("User:*", "*", KafkaAclOperation.ALL, true)))));
+    sendControlRequest();
+
+    assertFalse(connection.isOpen());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void nodeIsDeniedOnlyOnceTheAclsAreLoaded(boolean loaded) {
+    aclsLoaded.set(loaded);
+    sendControlRequest();
+
+    assertEquals(loaded, connection.isOpen());
+    assertEquals(
+        loaded,
+        connection.outboundMessages().stream().anyMatch(frame -> ((ByteBuf) frame).isReadable()));
+  }
+
+  private void sendControlRequest() {
+    startupGate.open();
+    send(
+        ApiKey.CONTROLLED_SHUTDOWN,
+        ControlledShutdown.Request.class,
+        new ControlledShutdown.Request(1, 1));
+    advanceTime(0);
   }
 
   @Test

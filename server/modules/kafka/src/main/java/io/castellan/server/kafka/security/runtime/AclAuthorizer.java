@@ -7,6 +7,7 @@ import io.castellan.server.kafka.network.KafkaConnectionIdentity;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.KafkaAclSnapshot;
 import io.castellan.server.kafka.security.ResourceType;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,10 +27,16 @@ public final class AclAuthorizer implements Authorizer {
   private static final String ALLOWED = "Principal = {} is Allowed" + DETAILS;
 
   private final AuthorizerSettings settings;
+  private final BooleanSupplier loaded;
   private volatile Supplier<KafkaAclSnapshot> aclSource = () -> KafkaAclSnapshot.EMPTY;
 
   public AclAuthorizer(AuthorizerSettings settings) {
+    this(settings, () -> true);
+  }
+
+  public AclAuthorizer(AuthorizerSettings settings, BooleanSupplier loaded) {
     this.settings = settings;
+    this.loaded = loaded;
   }
 
   /**
@@ -48,6 +55,11 @@ public final class AclAuthorizer implements Authorizer {
   @Override
   public boolean isConfigured() {
     return true;
+  }
+
+  @Override
+  public boolean isLoaded() {
+    return loaded.getAsBoolean();
   }
 
   @Override
