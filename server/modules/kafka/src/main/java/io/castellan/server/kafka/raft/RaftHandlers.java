@@ -136,8 +136,12 @@ final class RaftHandlers {
           Consumer<RaftResponse> respond =
               response -> responder.send(encode.apply(forListener(response, context), context));
           if (!context.authorizeCluster(operation)) {
-            respond.accept(
-                RaftResponse.of(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, RaftResponse.Flag.EMPTY));
+            // A denial stops an Apache Kafka node that fetches, so it must be certain.
+            ErrorCode error =
+                context.authorizer().isLoaded()
+                    ? ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+                    : ErrorCode.UNKNOWN_SERVER_ERROR;
+            respond.accept(RaftResponse.of(error, RaftResponse.Flag.EMPTY));
             return;
           }
           if (operation == CLUSTER_ACTION) {
