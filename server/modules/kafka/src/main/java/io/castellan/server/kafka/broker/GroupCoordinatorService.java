@@ -121,13 +121,10 @@ final class GroupCoordinatorService {
             cluster,
             new ShareStateInitializer(
                 shareStates,
-                (groupId, responder) ->
-                    runOnShareGroup(
-                        groupId, (group, nowMs, out) -> responder.accept(group.epoch())),
-                (groupId, partitions) ->
+                (groupId, result) ->
                     runOnShareGroup(
                         groupId,
-                        (group, nowMs, out) -> group.onStateInitialized(partitions, nowMs, out)),
+                        (group, nowMs, out) -> group.onStateInitialized(result, nowMs, out)),
                 (groupId, partitions) ->
                     runOnShareGroup(
                         groupId,

@@ -94,11 +94,34 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
    * ShareGroupStateClient}.
    */
   public void onStateInitialized(
-      Set<TopicIdPartition> partitions, long nowMs, CoordinatorResult out) {
-    if (stateSync.onStateInitialized(partitions, nowMs)) {
+      ShareGroupStateClient.InitResult result, long nowMs, CoordinatorResult out) {
+    if (!stateSync.isPending(result.stateEpoch())) {
+      return;
+    }
+    Set<TopicIdPartition> partitions = result.partitions();
+    if (result.highestEpoch() > epoch()) {
+      initializeAbove(result.highestEpoch(), nowMs, out);
+    } else if (stateSync.onStateInitialized(partitions, nowMs)) {
       updateStateMetadata(
           before -> before.markInitialized(partitions), false, error -> {}, nowMs, out);
     }
+  }
+
+  /**
+   * Replaces state that a deleted group with the same id has left, by moving the group epoch past
+   * that state's. This also fences that group's late requests. Deleting the state would not, and a
+   * late deletion would take this group's state.
+   */
+  private void initializeAbove(int staleEpoch, long nowMs, CoordinatorResult out) {
+    Change<ErrorCode> change =
+        laterMs -> {
+          groupEpoch.put(
+              new GroupEpoch(Math.max(epoch(), staleEpoch), groupEpoch.get().topicsHash()));
+          targetAssigner.onChange();
+          stateSync.restartInitialization();
+          return () -> ErrorCode.NONE;
+        };
+    submit(change, GroupException::code, error -> {}, nowMs, out);
   }
 
   /**

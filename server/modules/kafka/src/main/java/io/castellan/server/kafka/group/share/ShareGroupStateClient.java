@@ -20,6 +20,15 @@ public interface ShareGroupStateClient {
   RetryBackoff BACKOFF = new RetryBackoff(50, 1_000);
 
   /**
+   * The result of {@link #initialize}.
+   *
+   * @param stateEpoch the epoch of the request
+   * @param partitions those that have state of that epoch or a higher one
+   * @param highestEpoch the highest state epoch among them
+   */
+  record InitResult(int stateEpoch, Set<TopicIdPartition> partitions, int highestEpoch) {}
+
+  /**
    * Initializes the state of share partitions.
    *
    * @param stateEpoch increases each time a partition is initialized again

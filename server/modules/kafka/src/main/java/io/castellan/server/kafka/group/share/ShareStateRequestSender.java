@@ -87,6 +87,17 @@ final class ShareStateRequestSender {
     }
   }
 
+  /** Returns whether the pending initialization has this epoch. Other results are obsolete. */
+  boolean isPending(int stateEpoch) {
+    return stateEpoch == initStateEpoch;
+  }
+
+  /** Makes the next attempt due, with the group epoch as its state epoch. */
+  void restartInitialization() {
+    initStateEpoch = 0;
+    nextAttemptMs = 0;
+  }
+
   /**
    * Forgets a state epoch whose initialization is over, or whose group epoch was rolled back before
    * a request used it. Call only while the group's state is the committed one.

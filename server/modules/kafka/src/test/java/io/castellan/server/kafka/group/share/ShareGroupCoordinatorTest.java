@@ -12,10 +12,14 @@ import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupDescription;
+import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.HeartbeatResult;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.ModernGroup;
+import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.group.share.ShareGroupStateClient.InitResult;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
@@ -125,10 +129,15 @@ class ShareGroupCoordinatorTest {
   private void completeInitialization() {
     Set<TopicIdPartition> partitions = initRequests.poll();
     if (partitions != null) {
-      CoordinatorResult out = new CoordinatorResult();
-      group.onStateInitialized(partitions, nowMs, out);
-      applyEffects(out);
+      int epoch = initEpochs.get(initEpochs.size() - initRequests.size() - 1);
+      deliver(new InitResult(epoch, partitions, epoch));
     }
+  }
+
+  private void deliver(InitResult result) {
+    CoordinatorResult out = new CoordinatorResult();
+    group.onStateInitialized(result, nowMs, out);
+    applyEffects(out);
   }
 
   private void advanceTime(int ms) {
@@ -157,6 +166,62 @@ class ShareGroupCoordinatorTest {
 
   private static String readString(ByteBuf in) {
     return in.readCharSequence(in.readUnsignedShort(), StandardCharsets.UTF_8).toString();
+  }
+
+  @Test
+  void replacesStateLeftByEarlierGroupWithSameId() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    InitResult conflict = new InitResult(2, initRequests.remove(), 20);
+    deliver(conflict);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(List.of(2, 21), initEpochs);
+
+    deliver(conflict);
+    assertEquals(Set.of(), group.target("a"), "a repeated result must not end the new attempt");
+    completeInitialization();
+    assertEquals(PARTITIONS, group.target("a").size());
+  }
+
+  @Test
+  void keepsItsOwnStateOfAHigherEpoch() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    heartbeat("b", 0);
+    completeAppend(ErrorCode.NONE);
+    deliver(new InitResult(2, initRequests.remove(), 3));
+    completeAppend(ErrorCode.NONE);
+    assertEquals(List.of(2), initEpochs);
+    assertFalse(group.isInitializing());
+  }
+
+  /** Up to release 0.4, the first member had epoch 1, which now is that of a new group. */
+  @Test
+  void groupStoredAtEpochOneGetsItsAssignment() {
+    CoordinatorResult out = new CoordinatorResult();
+    ModernGroup.Change<ErrorCode> store =
+        laterMs -> {
+          group.members.put("a", new ShareGroupMember(null, "c", "/h", List.of("t")));
+          group.groupEpoch.put(new GroupEpoch(1, 0));
+          group.targetEpoch.put(new TargetAssignmentEpoch(1, nowMs));
+          group.currentAssignments.put("a", MemberAssignment.stable(1, 0, Map.of()));
+          return () -> ErrorCode.NONE;
+        };
+    cluster = ClusterImage.empty("c");
+    group.submit(store, error -> error.code(), error -> {}, nowMs, out);
+    applyEffects(out);
+    completeAppend(ErrorCode.NONE);
+
+    cluster = cluster();
+    group = replayed();
+    heartbeat("a", 1);
+    completeAppend(ErrorCode.NONE);
+    completeInitialization();
+    completeAppend(ErrorCode.NONE);
+    heartbeat("a", 1);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(2, epochOf("a"));
+    assertEquals(PARTITIONS, group.current("a").assigned().size());
   }
 
   @Test
@@ -208,7 +273,7 @@ class ShareGroupCoordinatorTest {
   void failedInitializationIsRepeatedPromptly() {
     heartbeat("a", 0);
     completeAppend(ErrorCode.NONE);
-    group.onStateInitialized(Set.of(), nowMs, new CoordinatorResult());
+    deliver(new InitResult(2, Set.of(), 2));
     advanceTime(100);
     assertEquals(2, initRequests.size());
   }

@@ -111,8 +111,6 @@ final class ShareGroupSimulator {
     private final ShareStateInitializer delegate =
         new ShareStateInitializer(
             shareCoordinator,
-            (groupId, epochCallback) ->
-                deliver((group, out) -> epochCallback.accept(group.epoch())),
             (groupId, initialized) ->
                 deliver((group, out) -> group.onStateInitialized(initialized, nowMs, out)),
             (groupId, deleted) ->
@@ -226,9 +224,6 @@ final class ShareGroupSimulator {
       CoordinatorResult out = new CoordinatorResult();
       shard.onTime(nowMs, out);
       applyEffects(out);
-    }
-    if (tables(shard).isEmpty()) {
-      shareCoordinator.deliverDelayed();
     }
     checkReplay();
   }

@@ -117,16 +117,6 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
     }
   }
 
-  /**
-   * Delivers the late requests of a deleted group, whose state the next group has to replace. The
-   * protocol cannot fence one that arrives later still, because a new group's epochs start again.
-   */
-  void deliverDelayed() {
-    while (!delayed.isEmpty()) {
-      delayed.remove(0).run();
-    }
-  }
-
   boolean isIdle() {
     return inFlight.isEmpty() && delayed.isEmpty();
   }

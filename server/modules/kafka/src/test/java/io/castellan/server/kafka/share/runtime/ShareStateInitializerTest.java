@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.group.share.ShareGroupStateClient.InitResult;
 import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import java.util.ArrayList;
@@ -23,7 +24,7 @@ class ShareStateInitializerTest {
   private static final TopicIdPartition PARTITION = new TopicIdPartition(new Uuid(1, 2), 0);
 
   private final List<String> operations = new ArrayList<>();
-  private final List<Set<TopicIdPartition>> initialized = new ArrayList<>();
+  private final List<InitResult> initialized = new ArrayList<>();
   private int storedEpoch = 5;
 
   /** A fake share state persister that stores the state epoch of a single share partition. */
@@ -53,36 +54,14 @@ class ShareStateInitializerTest {
     }
   }
 
-  private void initialize(ShareStateInitializer.GroupEpochLookup epochs) {
+  @Test
+  void reportsTheHigherEpochAndLeavesTheStateToTheGroup() {
     new ShareStateInitializer(
             new SingleStatePersister(),
-            epochs,
-            (group, partitions) -> initialized.add(partitions),
+            (group, result) -> initialized.add(result),
             (group, p) -> {})
         .initialize("g", 2, Map.of(PARTITION, -1L));
-  }
-
-  @Test
-  void replacesStateLeftByEarlierGroupWithSameId() {
-    initialize((group, callback) -> callback.accept(3));
-
-    assertEquals(List.of("deleted", "initialized at epoch 2"), operations);
-    assertEquals(List.of(Set.of(PARTITION)), initialized);
-  }
-
-  @Test
-  void keepsExistingShareStateThatHasHigherStateEpoch() {
-    initialize((group, callback) -> callback.accept(5));
-
     assertEquals(List.of(), operations);
-    assertEquals(List.of(Set.of(PARTITION)), initialized);
-  }
-
-  @Test
-  void brokerThatNoLongerCoordinatesGroupLeavesShareStateUnchanged() {
-    initialize((group, callback) -> {});
-
-    assertEquals(List.of(), operations);
-    assertEquals(List.of(), initialized);
+    assertEquals(List.of(new InitResult(2, Set.of(PARTITION), 5)), initialized);
   }
 }
