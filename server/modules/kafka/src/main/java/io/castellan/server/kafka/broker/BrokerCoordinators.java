@@ -102,7 +102,7 @@ final class BrokerCoordinators implements AutoCloseable {
             settings,
             host,
             shares.store(),
-            shareConfigs::memberTimeouts,
+            shareConfigs,
             groupProtocolCheck::checkNewGroup);
     this.lagCollector =
         new GroupLagCollector(

@@ -82,7 +82,7 @@ final class GroupCoordinatorService {
       Supplier<Settings> brokerConfig,
       CoordinatorRuntimeManager host,
       ShareStatePersister shareStates,
-      MemberHeartbeatConfig.Lookup shareHeartbeatConfigs,
+      ShareGroupConfigProvider shareConfigs,
       Supplier<ErrorCode> newGroupCheck) {
     Supplier<ClusterImage> cluster = host.metadataCache()::image;
     OffsetsSettings offsets = config.offsets();
@@ -117,7 +117,8 @@ final class GroupCoordinatorService {
     ShareGroupConfigAndServices shareContext =
         new ShareGroupConfigAndServices(
             config.shareGroups().maxSize(),
-            shareHeartbeatConfigs,
+            shareConfigs::memberTimeouts,
+            shareConfigs::assignmentIntervalMs,
             cluster,
             new ShareStateInitializer(
                 shareStates,

@@ -10,6 +10,8 @@ import java.util.function.Supplier;
 
 /** Provides the effective config of share groups. Thread-safe. */
 final class ShareGroupConfigProvider {
+  private static final String INTERVAL = "share.assignment.interval.ms";
+
   private final Supplier<Settings> brokerConfig;
   private final Supplier<ClusterImage> cluster;
   private final GroupConfigCache<ParsedConfig> configs;
@@ -17,12 +19,14 @@ final class ShareGroupConfigProvider {
   private record ParsedConfig(
       SharePartitionConfig partitionConfig,
       DeadLetterTopicProducer.DeadLetterTarget deadLetterConfig,
-      MemberHeartbeatConfig memberTimeouts) {}
+      MemberHeartbeatConfig memberTimeouts,
+      int assignmentIntervalMs) {}
 
   ShareGroupConfigProvider(Supplier<Settings> brokerConfig, Supplier<ClusterImage> cluster) {
     this.brokerConfig = brokerConfig;
     this.cluster = cluster;
-    this.configs = new GroupConfigCache<>(brokerConfig, cluster, ShareGroupConfigProvider::parse);
+    this.configs =
+        new GroupConfigCache<>(brokerConfig, cluster, group -> parse(group, brokerConfig.get()));
   }
 
   /** Returns the config that governs how records are delivered to the share group's consumers. */
@@ -48,7 +52,12 @@ final class ShareGroupConfigProvider {
     return configs.get(groupId).memberTimeouts;
   }
 
-  private static ParsedConfig parse(Settings group) {
+  /** Returns the minimum time between two assignments of the group, which is 0 unless it is set. */
+  int assignmentIntervalMs(String groupId) {
+    return configs.get(groupId).assignmentIntervalMs;
+  }
+
+  private static ParsedConfig parse(Settings group, Settings broker) {
     String topic = group.getText("errors.deadletterqueue.topic.name");
     return new ParsedConfig(
         new SharePartitionConfig(
@@ -62,6 +71,7 @@ final class ShareGroupConfigProvider {
         new DeadLetterTopicProducer.DeadLetterTarget(
             topic, group.getBoolean("errors.deadletterqueue.copy.record.enable")),
         new MemberHeartbeatConfig(
-            group.getInt("share.session.timeout.ms"), group.getInt("share.heartbeat.interval.ms")));
+            group.getInt("share.session.timeout.ms"), group.getInt("share.heartbeat.interval.ms")),
+        group.isSet(INTERVAL) || broker.isSet("group." + INTERVAL) ? group.getInt(INTERVAL) : 0);
   }
 }

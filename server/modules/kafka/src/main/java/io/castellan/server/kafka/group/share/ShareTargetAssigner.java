@@ -64,9 +64,18 @@ final class ShareTargetAssigner {
       // An empty group gets no heartbeats, and would keep an old image in memory.
       lastImage = initialized && !topics.isEmpty() ? image : null;
     }
-    if (hasMetadata && group.isAssignmentStale()) {
+    if (hasMetadata && group.isAssignmentStale() && isDue(nowMs)) {
       assign(image, nowMs);
     }
+  }
+
+  /** A postponed assignment needs no timer, because members learn of it only by a heartbeat. */
+  private boolean isDue(long nowMs) {
+    long lastMs = group.targetEpoch.get().timeMs();
+    // The previous coordinator's clock may have been ahead.
+    return lastMs == 0
+        || lastMs > nowMs
+        || nowMs - lastMs >= group.context.assignmentIntervalMs().applyAsInt(group.id());
   }
 
   /** Returns false if there was no room for the partitions, so that they must be tried again. */

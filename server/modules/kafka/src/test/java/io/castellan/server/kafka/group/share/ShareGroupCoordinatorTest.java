@@ -54,6 +54,7 @@ class ShareGroupCoordinatorTest {
   private ClusterImage cluster = cluster();
   private final Map<String, HeartbeatResult> lastResponses = new TreeMap<>();
   private long nowMs = 1;
+  private int assignmentIntervalMs;
   private ShareGroup group = newGroup();
 
   private static ClusterImage cluster() {
@@ -94,7 +95,8 @@ class ShareGroupCoordinatorTest {
     MemberHeartbeatConfig heartbeatConfig = new MemberHeartbeatConfig(SESSION_MS, 100);
     return new ShareGroup(
         "g",
-        new ShareGroupConfigAndServices(10, id -> heartbeatConfig, () -> cluster, stateClient),
+        new ShareGroupConfigAndServices(
+            10, id -> heartbeatConfig, id -> assignmentIntervalMs, () -> cluster, stateClient),
         shardHandle);
   }
 
@@ -166,6 +168,21 @@ class ShareGroupCoordinatorTest {
 
   private static String readString(ByteBuf in) {
     return in.readCharSequence(in.readUnsignedShort(), StandardCharsets.UTF_8).toString();
+  }
+
+  @Test
+  void assignmentWaitsForTheConfiguredInterval() {
+    assignmentIntervalMs = 500;
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    completeInitialization();
+    completeAppend(ErrorCode.NONE);
+    advanceTime(499);
+    heartbeat("a", 2);
+    assertEquals(Set.of(), group.target("a"));
+    advanceTime(1);
+    heartbeat("a", 2);
+    assertEquals(PARTITIONS, group.target("a").size());
   }
 
   @Test

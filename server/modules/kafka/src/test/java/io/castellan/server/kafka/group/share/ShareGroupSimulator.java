@@ -142,7 +142,8 @@ final class ShareGroupSimulator {
     RecordingStateClient stateClient = new RecordingStateClient();
     MemberHeartbeatConfig heartbeatConfig = new MemberHeartbeatConfig(SESSION_MS, HEARTBEAT_MS);
     ShareGroupConfigAndServices context =
-        new ShareGroupConfigAndServices(100, id -> heartbeatConfig, () -> image, stateClient);
+        new ShareGroupConfigAndServices(
+            100, id -> heartbeatConfig, id -> 0, () -> image, stateClient);
     GroupCoordinatorShard fresh =
         new GroupCoordinatorShard(
             new ClassicGroupFactory(
