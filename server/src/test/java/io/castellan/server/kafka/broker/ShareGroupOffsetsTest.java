@@ -4,10 +4,13 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
+import io.castellan.kafka.protocol.message.InitializeShareGroupState;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.testing.Await;
 import java.net.InetAddress;
@@ -18,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -86,13 +90,12 @@ class ShareGroupOffsetsTest {
   @Order(1)
   void firstAlterWaitsForTheStateTopic() throws Exception {
     assertNull(offset("first"), "a group that does not exist has no offset");
-    int port = Integer.parseInt(broker.bootstrap().split(":", 2)[1]);
+
     var topic =
         new AlterShareGroupOffsets.Request.Topic(
             "t", List.of(new AlterShareGroupOffsets.Request.Partition(0, 1)));
     // The admin client would hide a retriable error.
-    try (var client =
-        new RawKafkaClient(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
+    try (var client = rawClient()) {
       var response =
           client.sendAndReceive(
               AlterShareGroupOffsets.Response.class,
@@ -102,6 +105,47 @@ class ShareGroupOffsetsTest {
       assertEquals(0, response.errorCode());
     }
     assertEquals(1, requireNonNull(offset("first")).startOffset());
+  }
+
+  private static RawKafkaClient rawClient() throws Exception {
+    int port = Integer.parseInt(broker.bootstrap().split(":", 2)[1]);
+    return new RawKafkaClient(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+  }
+
+  @Test
+  void apacheGroupCoordinatorResetsTwiceInOneEpoch() throws Exception {
+    admin.alterShareGroupOffsets("twice", Map.of(PARTITION, 0L)).all().get();
+    var id =
+        requireNonNull(admin.describeTopics(List.of("t")).allTopicNames().get().get("t")).topicId();
+    try (var client = rawClient()) {
+      // The last is a repeated first initialization, which changes nothing.
+      for (long start : List.of(1L, 0L, -1L)) {
+        var topic =
+            new InitializeShareGroupState.Request.InitializeStateData(
+                new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()),
+                List.of(new InitializeShareGroupState.Request.PartitionData(0, 100, start)));
+        client.sendAndReceive(
+            InitializeShareGroupState.Response.class,
+            ApiKey.INITIALIZE_SHARE_GROUP_STATE,
+            0,
+            new InitializeShareGroupState.Request("twice", List.of(topic)));
+        assertEquals(Math.max(0, start), requireNonNull(offset("twice")).startOffset());
+      }
+    }
+  }
+
+  @Test
+  void groupStartsAtTheLatestOffsetAfterAFailedAlter() throws Exception {
+    var alter = admin.alterShareGroupOffsets("failed", Map.of(new TopicPartition("t", 7), 0L));
+    assertThrows(ExecutionException.class, () -> alter.all().get());
+    try (var member = member("failed", "implicit")) {
+      Await.strictly(
+          () -> {
+            assertEquals(0, member.poll(Duration.ofMillis(50)).count());
+            SharePartitionOffsetInfo offset = offset("failed");
+            return offset != null && offset.startOffset() > 0;
+          });
+    }
   }
 
   @Test
@@ -170,6 +214,10 @@ class ShareGroupOffsetsTest {
   private static KafkaShareConsumer<String, String> member(String group, String mode, long start)
       throws Exception {
     admin.alterShareGroupOffsets(group, Map.of(PARTITION, start)).all().get();
+    return member(group, mode);
+  }
+
+  private static KafkaShareConsumer<String, String> member(String group, String mode) {
     var member =
         new KafkaShareConsumer<>(
             Map.of(

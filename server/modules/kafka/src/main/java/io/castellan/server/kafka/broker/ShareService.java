@@ -88,7 +88,10 @@ final class ShareService implements AutoCloseable {
         new CoordinatorRouter<>(runtime, () -> host.partitionCount(ShareGroupStateTopic.NAME));
     BrokerClientConfig clientConfig =
         new BrokerClientConfig(
-            "share-groups", CONNECT_TIMEOUT_MS, 2 * state.writeTimeoutMs(), MAX_RESPONSE_BYTES);
+            RemoteShareCoordinatorClient.CLIENT_ID,
+            CONNECT_TIMEOUT_MS,
+            2 * state.writeTimeoutMs(),
+            MAX_RESPONSE_BYTES);
 
     this.stateClients =
         interBroker.perBroker(

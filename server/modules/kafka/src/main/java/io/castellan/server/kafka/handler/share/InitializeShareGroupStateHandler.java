@@ -8,6 +8,7 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.kafka.share.runtime.RemoteShareCoordinatorClient;
 import java.util.function.Consumer;
 
 /**
@@ -40,11 +41,14 @@ public final class InitializeShareGroupStateHandler
       RequestContext context,
       InitializeShareGroupState.Request request,
       KafkaRequestResponder<InitializeShareGroupState.Response> responder) {
+    // Apache Kafka resets an empty group's offsets without a new epoch. Castellan always takes one,
+    // so its second request with an epoch is a retry, which must not undo any progress.
+    boolean reusesEpochs = !RemoteShareCoordinatorClient.CLIENT_ID.equals(context.clientId());
     DISPATCHER.dispatch(
         context,
         request.groupId(),
         request.topics(),
-        this::initialize,
+        (key, partition, callback) -> initialize(key, partition, reusesEpochs, callback),
         InitializeShareGroupStateHandler::toResult,
         InitializeShareGroupState.Response.InitializeStateResult::new,
         results -> responder.send(new InitializeShareGroupState.Response(results)));
@@ -53,6 +57,7 @@ public final class InitializeShareGroupStateHandler
   private void initialize(
       SharePartitionKey key,
       InitializeShareGroupState.Request.PartitionData partition,
+      boolean reusesEpochs,
       Consumer<InitializeShareGroupState.Response.PartitionResult> callback) {
     shards.submit(
         key.asCoordinatorKey(),
@@ -61,6 +66,7 @@ public final class InitializeShareGroupStateHandler
                 key,
                 partition.stateEpoch(),
                 partition.startOffset(),
+                reusesEpochs && partition.startOffset() >= 0,
                 error -> callback.accept(toResult(key, error)),
                 nowMs,
                 out),

@@ -77,6 +77,22 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorResult out) {
+    initialize(key, stateEpoch, startOffset, false, callback, nowMs, out);
+  }
+
+  /**
+   * Initializes or resets a share partition.
+   *
+   * @param resetsSameEpoch whether the request also replaces state that has its own epoch
+   */
+  public void initialize(
+      SharePartitionKey key,
+      int stateEpoch,
+      long startOffset,
+      boolean resetsSameEpoch,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorResult out) {
     if (!entries.containsKey(key) && !account.admitsGrowth(ShareStateWriteQueue.emptyBytes(key))) {
       out.respond(callback, ErrorCode.POLICY_VIOLATION);
       return;
@@ -87,7 +103,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
           ShareCoordinatorStateEntry before = entry.state;
           if (before != null && before.stateEpoch() > stateEpoch) {
             next.respond(callback, ErrorCode.FENCED_STATE_EPOCH);
-          } else if (before != null && before.stateEpoch() == stateEpoch) {
+          } else if (before != null && before.stateEpoch() == stateEpoch && !resetsSameEpoch) {
             next.respond(callback, ErrorCode.NONE);
           } else {
             entry.snapshot(

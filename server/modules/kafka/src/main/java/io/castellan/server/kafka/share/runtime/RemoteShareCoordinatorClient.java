@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * A client for the share coordinator on one other broker. Sends one request per call. Thread-safe.
  */
 public final class RemoteShareCoordinatorClient {
+  /** The client id by which a share coordinator tells these requests from Apache Kafka's. */
+  public static final String CLIENT_ID = "share-groups";
+
   private static final Logger log = LoggerFactory.getLogger(RemoteShareCoordinatorClient.class);
 
   private final BrokerClient client;
