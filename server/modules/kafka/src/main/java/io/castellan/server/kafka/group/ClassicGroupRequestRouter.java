@@ -78,9 +78,13 @@ public final class ClassicGroupRequestRouter {
                 ErrorCode.COORDINATOR_NOT_AVAILABLE, request.memberId()));
       }
     } else if (entry.group instanceof ConsumerGroup group) {
-      group
-          .classicMembers()
-          .join(request, groups.classicFactory().newMemberId(request), callback, nowMs, out);
+      if (!group.writeQueue.postpone(
+          (laterMs, next) -> join(groupId, request, callback, laterMs, next),
+          error -> callback.accept(ClassicJoinGroupResult.forError(error, request.memberId())))) {
+        group
+            .classicMembers()
+            .join(request, groups.classicFactory().newMemberId(request), callback, nowMs, out);
+      }
     } else {
       out.respond(
           callback,
@@ -180,7 +184,11 @@ public final class ClassicGroupRequestRouter {
       metadataBudget.update();
       groups.schedule(entry);
     } else if (entry != null && entry.group instanceof ConsumerGroup group) {
-      group.classicMembers().leave(memberId, instanceId, callback, nowMs, out);
+      if (!group.writeQueue.postpone(
+          (laterMs, next) -> leave(groupId, memberId, instanceId, callback, laterMs, next),
+          callback)) {
+        group.classicMembers().leave(memberId, instanceId, callback, nowMs, out);
+      }
       groups.schedule(entry);
     } else {
       out.respond(callback, missingGroupError(groupId));

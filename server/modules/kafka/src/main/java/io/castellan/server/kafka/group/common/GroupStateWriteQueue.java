@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,8 @@ public final class GroupStateWriteQueue {
 
   private record Change(CoordinatorRecord record, Undo undo) {}
 
+  private record PostponedRequest(WriteCallback retry, Consumer<ErrorCode> onClosed) {}
+
   /** Reverts one change to the group's in-memory state after its log write has failed. */
   interface Undo {
     /**
@@ -58,6 +61,9 @@ public final class GroupStateWriteQueue {
    * Whether a failed write may have left records in the log that differ from the in-memory state.
    */
   private boolean logMayDiverge;
+
+  /** The requests that wait for {@link #writeFinal}; null unless that write is in flight. */
+  private @Nullable List<PostponedRequest> postponed;
 
   private boolean writing;
   private @Nullable ErrorCode closeError;
@@ -261,8 +267,25 @@ public final class GroupStateWriteQueue {
       WriteCallback whenWritten,
       List<CoordinatorRecord> repairRecords,
       CoordinatorResult out) {
+    postponed = new ArrayList<>();
     writing = true;
     writeFinal(splitIntoBatches(records), 0, whenWritten, repairRecords, out);
+  }
+
+  /**
+   * Postpones a request if the group is being replaced, and returns whether it did.
+   *
+   * @param retry routes the request again, to whichever group then has the id
+   * @param onClosed called instead if the coordinator gives up the group
+   */
+  public boolean postpone(WriteCallback retry, Consumer<ErrorCode> onClosed) {
+    return postponed != null && postponed.add(new PostponedRequest(retry, onClosed));
+  }
+
+  private List<PostponedRequest> takePostponed() {
+    List<PostponedRequest> taken = postponed == null ? List.of() : postponed;
+    postponed = null;
+    return taken;
   }
 
   private void writeFinal(
@@ -279,15 +302,17 @@ public final class GroupStateWriteQueue {
             return;
           }
           writing = false;
+          List<PostponedRequest> requests = takePostponed();
           if (error == ErrorCode.NONE) {
             whenWritten.run(nowMs, next);
-            return;
+          } else {
+            logMayDiverge = true;
+            prependToNextWrite(repairRecords);
+            if (!waiting.isEmpty()) {
+              processBatch(nowMs, next);
+            }
           }
-          logMayDiverge = true;
-          prependToNextWrite(repairRecords);
-          if (!waiting.isEmpty()) {
-            processBatch(nowMs, next);
-          }
+          requests.forEach(request -> request.retry.run(nowMs, next));
         });
   }
 
@@ -297,6 +322,7 @@ public final class GroupStateWriteQueue {
    */
   public void close(ErrorCode error, CoordinatorResult out) {
     closeError = error;
+    takePostponed().forEach(request -> out.respond(request.onClosed, error));
     waiting.forEach(operation -> operation.reject(error, out));
     waiting.clear();
   }

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.handler.group;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -80,8 +81,7 @@ public record GroupRouter<G extends ModernGroup<?, ?>>(
         task,
         (error, message) -> {
           // Old consumers commit offsets under the empty ID. If they have, it is reported as a
-          // group
-          // of another type, so that the client falls back to DescribeGroups.
+          // group of another type, so that the client falls back to DescribeGroups.
           boolean invalid =
               groupId.isEmpty() && error == ErrorCode.GROUP_ID_NOT_FOUND && message == null;
           withMessage(groupId, onError)
@@ -99,9 +99,17 @@ public record GroupRouter<G extends ModernGroup<?, ?>>(
       Predicate<GroupCoordinatorShard> shouldCreate,
       Task<G> task,
       ErrorCallback onError) {
+    Consumer<ErrorCode> onUnavailable = error -> onError.accept(error, null);
     shards.submit(
         groupId,
-        (shard, nowMs, out) ->
+        new CoordinatorRuntime.Task<>() {
+          @Override
+          public void run(GroupCoordinatorShard shard, long nowMs, CoordinatorResult out) {
+            if (shard.group(groupId) instanceof ModernGroup<?, ?> current
+                && current.writeQueue.postpone(
+                    (laterMs, next) -> run(shard, laterMs, next), onUnavailable)) {
+              return;
+            }
             shard.withGroup(
                 groupId,
                 kind,
@@ -111,7 +119,9 @@ public record GroupRouter<G extends ModernGroup<?, ?>>(
                 refusal ->
                     out.respond(code -> onError.accept(code, refusal.getMessage()), refusal.code()),
                 nowMs,
-                out),
-        error -> onError.accept(error, null));
+                out);
+          }
+        },
+        onUnavailable);
   }
 }

@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.message.ConsumerProtocol;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,19 @@ import org.junit.jupiter.api.Test;
 class ClassicMemberAdapterTest {
   private final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, InjectedConsumerGroupBug.NONE);
+
+  @Test
+  void joinDuringADowngradeReachesTheClassicGroup() {
+    ScriptedConsumerGroupFixture group = new ScriptedConsumerGroupFixture();
+    String memberId = group.createClassicGroup(null);
+    group.join("m", null);
+    group.send("m", null, -1, Set.of());
+    group.simulator.completeNextAppend();
+    assertEquals(GroupKind.CONSUMER, group.kind(), "the downgrade is still being written");
+
+    assertEquals(ErrorCode.NONE, group.joinClassic(memberId, null).error());
+    assertEquals(GroupKind.CLASSIC, group.kind());
+  }
 
   @Test
   void rejectsClientIdTooLongForMemberId() {

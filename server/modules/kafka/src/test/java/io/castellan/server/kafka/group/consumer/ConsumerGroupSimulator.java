@@ -320,7 +320,7 @@ final class ConsumerGroupSimulator {
     }
   }
 
-  private void completeNextAppend() {
+  void completeNextAppend() {
     CoordinatorResult.Append append = appends.poll();
     if (append == null) {
       return;
