@@ -15,6 +15,6 @@ import java.util.Set;
 public record GroupDescription<M, E>(
     String state, int epoch, int targetEpoch, String assignor, List<Member<M, E>> members) {
 
-  /** A member with its member epoch. Its assignment includes what it has yet to revoke. */
+  /** A member with its member epoch. A consumer's assignment includes what it has yet to revoke. */
   public record Member<M, E>(String id, int epoch, M metadata, Set<E> assignment, Set<E> target) {}
 }

@@ -401,8 +401,11 @@ public abstract class ModernGroup<M, E> implements Group {
     for (Map.Entry<String, M> member : new TreeMap<>(members.rows()).entrySet()) {
       String memberId = member.getKey();
       MemberAssignment<E> current = current(memberId);
-      Set<E> held = new HashSet<>();
-      current.forEachHeld(held::add);
+      Set<E> held = new HashSet<>(current.assigned().keySet());
+      // Apache Kafka leaves out the tasks that a streams member has yet to revoke.
+      if (kind() == GroupKind.CONSUMER) {
+        current.forEachHeld(held::add);
+      }
       described.add(
           new GroupDescription.Member<>(
               memberId, current.epoch(), member.getValue(), held, target(memberId)));

@@ -138,6 +138,16 @@ class StreamsGroupTest {
   // ---- tests ----
 
   @Test
+  void descriptionLeavesOutTasksThatAreBeingRevoked() {
+    send(join("a", null, 0));
+    int epoch = send(heartbeat("a", null, 2, null)).memberEpoch();
+    assertEquals(4, simulator.group().describe().members().get(0).assignment().size());
+    send(join("b", null, 0));
+    assertEquals(epoch, send(heartbeat("a", null, epoch, null)).memberEpoch());
+    assertEquals(2, simulator.group().describe().members().get(0).assignment().size());
+  }
+
+  @Test
   void staticMemberCanLeaveWhileItsPreviousHeartbeatIsStillQueued() {
     int epoch = send(join("a", "i", 0)).memberEpoch();
     // This join keeps a log write in flight, so the next two requests are batched together.
