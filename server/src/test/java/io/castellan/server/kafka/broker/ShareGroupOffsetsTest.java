@@ -149,6 +149,20 @@ class ShareGroupOffsetsTest {
   }
 
   @Test
+  void groupThatIsCreatedAgainContinuesItsEpochs() throws Exception {
+    int previous = 0;
+    for (int round = 0; round < 2; round++) {
+      admin.alterShareGroupOffsets("again", Map.of(PARTITION, 0L)).all().get();
+      int epoch =
+          requireNonNull(admin.describeShareGroups(List.of("again")).all().get().get("again"))
+              .groupEpoch();
+      assertTrue(epoch > previous);
+      previous = epoch;
+      admin.deleteShareGroups(List.of("again")).all().get();
+    }
+  }
+
+  @Test
   void describeAndDeleteWaitForTheShareCoordinator() throws Exception {
     admin.alterShareGroupOffsets("waiting", Map.of(PARTITION, 0L)).all().get();
     deleteStateTopic();

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -20,10 +21,18 @@ import org.jspecify.annotations.Nullable;
  * shard's lane.
  */
 final class GroupRegistry {
+  private static final int MAX_RETIRED_EPOCHS = 256;
+
   private final ClassicGroupFactory classicFactory;
   private final Map<GroupKind, ModernGroup.Factory> factories;
   private final Map<String, GroupAndCommittedOffsets> groups = new HashMap<>();
   private final GroupBudget budget;
+
+  /**
+   * The last epochs of deleted groups, oldest first, by the hash of the id. A collision only raises
+   * an epoch.
+   */
+  private final Map<Integer, Integer> retiredEpochs = new LinkedHashMap<>();
 
   /** A sorted set rather than a heap, so that a deleted group does not stay until its deadline. */
   private final NavigableSet<GroupAndCommittedOffsets> timers =
@@ -106,6 +115,21 @@ final class GroupRegistry {
           @Override
           public void replaceWith(Group successor) {
             schedule(put(successor));
+          }
+
+          @Override
+          public void retireEpoch(int epoch) {
+            int highest = Math.max(epoch, retiredEpoch());
+            retiredEpochs.remove(groupId.hashCode());
+            retiredEpochs.put(groupId.hashCode(), highest);
+            if (retiredEpochs.size() > MAX_RETIRED_EPOCHS) {
+              retiredEpochs.remove(retiredEpochs.keySet().iterator().next());
+            }
+          }
+
+          @Override
+          public int retiredEpoch() {
+            return retiredEpochs.getOrDefault(groupId.hashCode(), 0);
           }
 
           @Override

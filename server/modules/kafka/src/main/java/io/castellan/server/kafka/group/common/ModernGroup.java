@@ -47,6 +47,14 @@ public abstract class ModernGroup<M, E> implements Group {
     default boolean admitsMembers(long bytes) {
       return true;
     }
+
+    /** Notes the last epoch of this group, which is being deleted. */
+    default void retireEpoch(int epoch) {}
+
+    /** Returns the last epoch of a recently deleted group with this id, or 0. */
+    default int retiredEpoch() {
+      return 0;
+    }
   }
 
   /** Creates groups of one type. */

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.CommitPartitionValidator;
 import io.castellan.server.kafka.group.common.GroupEpoch;
@@ -14,6 +15,7 @@ import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -260,6 +262,28 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
   @Override
   public int epoch() {
     return groupEpoch.get().epoch();
+  }
+
+  /**
+   * Bumps the group epoch. A group that is created again continues the epochs of the deleted one,
+   * whose late initialization would otherwise reset its progress.
+   */
+  void bumpEpoch(long topicsHash) {
+    groupEpoch.put(new GroupEpoch(Math.max(epoch(), shardHandle.retiredEpoch()) + 1, topicsHash));
+  }
+
+  @Override
+  public List<CoordinatorRecord> tombstones() {
+    shardHandle.retireEpoch(epoch());
+    return super.tombstones();
+  }
+
+  @Override
+  public void load(short keyVersion, String name, @Nullable ByteBuf value) {
+    if (value == null && keyVersion == ShareGroupRecords.EPOCH.keyVersion()) {
+      shardHandle.retireEpoch(epoch());
+    }
+    super.load(keyVersion, name, value);
   }
 
   @Override

@@ -58,7 +58,7 @@ final class ShareTargetAssigner {
       long hash = hasMetadata ? TopicMetadataHash.ofShare(topics, image) : epoch.topicsHash();
       // New partitions cannot be assigned yet. The end of their initialization bumps the epoch.
       if (changed || (hash != epoch.topicsHash() && !group.isEmpty() && !group.isInitializing())) {
-        group.groupEpoch.put(epoch.next(hash));
+        group.bumpEpoch(hash);
       }
       changed = false;
       // An empty group gets no heartbeats, and would keep an old image in memory.

@@ -54,6 +54,7 @@ class ShareGroupCoordinatorTest {
   private ClusterImage cluster = cluster();
   private final Map<String, HeartbeatResult> lastResponses = new TreeMap<>();
   private long nowMs = 1;
+  private int retiredEpoch;
   private int assignmentIntervalMs;
   private ShareGroup group = newGroup();
 
@@ -91,6 +92,16 @@ class ShareGroupCoordinatorTest {
 
           @Override
           public void replaceWith(Group successor) {}
+
+          @Override
+          public void retireEpoch(int epoch) {
+            retiredEpoch = epoch;
+          }
+
+          @Override
+          public int retiredEpoch() {
+            return retiredEpoch;
+          }
         };
     MemberHeartbeatConfig heartbeatConfig = new MemberHeartbeatConfig(SESSION_MS, 100);
     return new ShareGroup(
@@ -168,6 +179,19 @@ class ShareGroupCoordinatorTest {
 
   private static String readString(ByteBuf in) {
     return in.readCharSequence(in.readUnsignedShort(), StandardCharsets.UTF_8).toString();
+  }
+
+  @Test
+  void nextCoordinatorContinuesTheEpochsOfADeletedGroup() {
+    heartbeat("a", 0);
+    completeAppend(ErrorCode.NONE);
+    log.addAll(group.tombstones());
+    retiredEpoch = 0;
+    assertFalse(replayed().hasRecords());
+    group = newGroup();
+    heartbeat("b", 0);
+    completeAppend(ErrorCode.NONE);
+    assertEquals(List.of(2, 3), initEpochs);
   }
 
   @Test
@@ -474,6 +498,7 @@ class ShareGroupCoordinatorTest {
     for (int seed = 0; seed < 50; seed++) {
       Random random = new Random(seed);
       log.clear();
+      retiredEpoch = 0;
       appends.clear();
       initRequests.clear();
       lastResponses.clear();
