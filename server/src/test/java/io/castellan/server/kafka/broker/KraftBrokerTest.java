@@ -14,6 +14,7 @@ import io.castellan.kafka.protocol.message.BrokerHeartbeat;
 import io.castellan.kafka.protocol.message.BrokerRegistration;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.kafka.protocol.message.Envelope;
+import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
@@ -286,24 +287,32 @@ class KraftBrokerTest {
     try (KraftNode node = KraftNode.start(config, (lane, cause) -> failures.add(cause))) {
       assertEquals(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, describeQuorumAs("alice"));
       assertEquals(ErrorCode.NONE, describeQuorumAs("root"));
+      try (RawKafkaClient client = logInToController("alice")) {
+        // A denial would stop an Apache Kafka node.
+        Record fetch = BlankRequest.DEFAULTS.of(ApiKey.FETCH, 17, Uuid.ZERO);
+        assertEquals(
+            ErrorCode.UNKNOWN_SERVER_ERROR.code(),
+            client.sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 17, fetch).errorCode());
+      }
       assertEquals("the controller quorum has no leader", node.reasonNotReady());
     }
   }
 
+  private RawKafkaClient logInToController(String user) throws IOException {
+    RawKafkaClient client =
+        new RawKafkaClient(new InetSocketAddress(InetAddress.getLoopbackAddress(), controllerPort));
+    client.sendAndReceive(
+        SaslHandshake.Response.class, ApiKey.SASL_HANDSHAKE, 1, new SaslHandshake.Request("PLAIN"));
+    client.sendAndReceive(
+        SaslAuthenticate.Response.class,
+        ApiKey.SASL_AUTHENTICATE,
+        1,
+        new SaslAuthenticate.Request(Bytes.wrap(("\0" + user + "\0p").getBytes(UTF_8))));
+    return client;
+  }
+
   private ErrorCode describeQuorumAs(String user) throws IOException {
-    try (RawKafkaClient client =
-        new RawKafkaClient(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), controllerPort))) {
-      client.sendAndReceive(
-          SaslHandshake.Response.class,
-          ApiKey.SASL_HANDSHAKE,
-          1,
-          new SaslHandshake.Request("PLAIN"));
-      client.sendAndReceive(
-          SaslAuthenticate.Response.class,
-          ApiKey.SASL_AUTHENTICATE,
-          1,
-          new SaslAuthenticate.Request(Bytes.wrap(("\0" + user + "\0p").getBytes(UTF_8))));
+    try (RawKafkaClient client = logInToController(user)) {
       var request =
           new DescribeQuorum.Request(
               List.of(

@@ -138,7 +138,7 @@ final class RaftHandlers {
           if (!context.authorizeCluster(operation)) {
             // A denial stops an Apache Kafka node that fetches, so it must be certain.
             ErrorCode error =
-                context.authorizer().isLoaded()
+                operation != CLUSTER_ACTION || context.authorizer().isLoaded()
                     ? ErrorCode.CLUSTER_AUTHORIZATION_FAILED
                     : ErrorCode.UNKNOWN_SERVER_ERROR;
             respond.accept(RaftResponse.of(error, RaftResponse.Flag.EMPTY));

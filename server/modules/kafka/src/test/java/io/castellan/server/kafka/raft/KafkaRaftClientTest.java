@@ -60,7 +60,6 @@ class KafkaRaftClientTest {
   private final Map<Integer, TestReplica> running = new TreeMap<>();
   private final List<String> written = new ArrayList<>();
   private volatile Set<KafkaAclOperation> denied = Set.of();
-  private volatile boolean aclsLoaded = true;
   private String clusterId = "cluster-a";
   private Collection<HostPort> bootstrap = addresses.values();
   private boolean dynamic;
@@ -127,8 +126,6 @@ class KafkaRaftClientTest {
     denied = EnumSet.of(KafkaAclOperation.ALTER, KafkaAclOperation.DESCRIBE);
     assertEquals(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, remove(1));
     assertEquals(ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), describe(1).errorCode());
-    aclsLoaded = false;
-    assertEquals(ErrorCode.UNKNOWN_SERVER_ERROR, remove(1));
     denied = Set.of();
     stop(1);
     assertEquals(ErrorCode.NONE, remove(1));
@@ -315,11 +312,6 @@ class KafkaRaftClientTest {
   }
 
   private final class OperationAuthorizer implements Authorizer {
-    @Override
-    public boolean isLoaded() {
-      return aclsLoaded;
-    }
-
     @Override
     public boolean isConfigured() {
       return true;
