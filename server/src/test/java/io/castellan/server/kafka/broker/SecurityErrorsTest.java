@@ -26,6 +26,7 @@ import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.CreateDelegationTokenOptions;
 import org.apache.kafka.clients.admin.DescribeDelegationTokenOptions;
+import org.apache.kafka.clients.admin.ExpireDelegationTokenOptions;
 import org.apache.kafka.clients.admin.RenewDelegationTokenOptions;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
@@ -59,6 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SecurityErrorsTest {
   private static final String PLAIN =
       "org.apache.kafka.common.security.plain.PlainLoginModule required ";
+  private static final long EXPIRY_MS = 3_600_000;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final Closer closer = new Closer();
@@ -103,7 +105,7 @@ class SecurityErrorsTest {
         "delegation.token.max.lifetime.ms",
         String.valueOf(Long.MAX_VALUE),
         "delegation.token.expiry.time.ms",
-        String.valueOf(Long.MAX_VALUE));
+        String.valueOf(EXPIRY_MS));
   }
 
   private static Admin logIn(int port) {
@@ -122,16 +124,28 @@ class SecurityErrorsTest {
   @Test
   void unlimitedTokenLifetimeDoesNotOverflow() throws Exception {
     DelegationToken token = token(new CreateDelegationTokenOptions());
-    assertEquals(Long.MAX_VALUE, token.tokenInfo().expiryTimestamp());
-    assertEquals(Long.MAX_VALUE, ann.renewDelegationToken(token.hmac()).expiryTimestamp().get());
+    assertEquals(Long.MAX_VALUE, token.tokenInfo().maxTimestamp());
+    var never = new ExpireDelegationTokenOptions().expiryTimePeriodMs(Long.MAX_VALUE);
+    assertEquals(
+        Long.MAX_VALUE, ann.expireDelegationToken(token.hmac(), never).expiryTimestamp().get());
   }
 
   @Test
-  void renewalPeriodOfZeroIsTheDefaultInKraftMode() throws Exception {
-    byte[] hmac = token(new CreateDelegationTokenOptions()).hmac();
-    var zero = new RenewDelegationTokenOptions().renewTimePeriodMs(0);
-    long expiryMs = ann.renewDelegationToken(hmac, zero).expiryTimestamp().get();
-    assertEquals(SingleBrokerTestCluster.KRAFT, expiryMs == Long.MAX_VALUE);
+  void kraftModeRenewsForTheConfiguredPeriodAtMost() throws Exception {
+    assertRenewal(-1, EXPIRY_MS);
+    assertRenewal(1000, 1000);
+    assertRenewal(0, SingleBrokerTestCluster.KRAFT ? EXPIRY_MS : 0);
+    assertRenewal(2 * EXPIRY_MS, SingleBrokerTestCluster.KRAFT ? EXPIRY_MS : 2 * EXPIRY_MS);
+  }
+
+  private void assertRenewal(long requestedMs, long grantedMs) throws Exception {
+    DelegationToken token = token(new CreateDelegationTokenOptions());
+    var period = new RenewDelegationTokenOptions().renewTimePeriodMs(requestedMs);
+    long fromMs =
+        ann.renewDelegationToken(token.hmac(), period).expiryTimestamp().get() - grantedMs;
+    assertTrue(
+        token.tokenInfo().issueTimestamp() <= fromMs && fromMs <= System.currentTimeMillis(),
+        "a renewal for " + requestedMs);
   }
 
   @Test

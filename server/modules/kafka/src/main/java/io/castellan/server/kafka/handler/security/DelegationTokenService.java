@@ -114,10 +114,16 @@ public final class DelegationTokenService {
     store.put(token, true, error -> done.accept(error, token));
   }
 
-  /** Renews a token. A negative period, and in KRaft mode also 0, means the configured default. */
+  /**
+   * Renews a token. A negative period means the configured one. In KRaft mode, so do 0 and a longer
+   * period.
+   */
   void renew(Principal caller, byte[] secret, long periodMs, BiConsumer<ErrorCode, Long> done) {
-    boolean isDefault = periodMs < 0 || (periodMs == 0 && metadataCache.image().isKraft());
-    long renewPeriodMs = isDefault ? settings.expiryTimeMs() : periodMs;
+    boolean isGranted =
+        metadataCache.image().isKraft()
+            ? periodMs > 0 && periodMs <= settings.expiryTimeMs()
+            : periodMs >= 0;
+    long renewPeriodMs = isGranted ? periodMs : settings.expiryTimeMs();
     updateToken(caller, secret, done, (token) -> extended(token, renewPeriodMs));
   }
 
