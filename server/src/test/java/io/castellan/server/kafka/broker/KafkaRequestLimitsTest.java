@@ -345,9 +345,10 @@ class KafkaRequestLimitsTest {
       assertEquals("Excessively large number of partitions per request.", result.errorMessage());
     } else {
       assertEquals(ErrorCode.INVALID_PARTITIONS.code(), result.errorCode());
-      assertTrue(
-          String.valueOf(result.errorMessage()).contains("-Dcastellan.request.max.new.partitions"));
     }
+    assertTrue(
+        String.valueOf(create("some", 50).errorMessage())
+            .contains("-Dcastellan.request.max.new.partitions"));
   }
 
   @Test

@@ -14,6 +14,9 @@ public final class AdminWriteLimiter {
   private static final String TOO_MANY_PARTITIONS =
       "Excessively large number of partitions per request.";
 
+  /** Apache Kafka's limit. Below it the cause is a limit of this node, which the message names. */
+  private static final int APACHE_MAX_PARTITIONS = 10_000;
+
   private final boolean kraft;
   private long newPartitions;
 
@@ -25,7 +28,7 @@ public final class AdminWriteLimiter {
   /** Like {@link #checkResources}, for new topics. */
   public @Nullable KafkaAdminApiError checkTopics(int count) {
     KafkaAdminApiError error = checkResources(count);
-    return error != null && kraft
+    return error != null && kraft && count > APACHE_MAX_PARTITIONS
         ? new KafkaAdminApiError(error.code(), TOO_MANY_PARTITIONS)
         : error;
   }
@@ -64,7 +67,9 @@ public final class AdminWriteLimiter {
     String limitViolation = KafkaResourceLimits.get().checkNewPartitions(sum);
     if (limitViolation != null) {
       throw kraft
-          ? new InvalidAdminRequestException(ErrorCode.POLICY_VIOLATION, TOO_MANY_PARTITIONS)
+          ? new InvalidAdminRequestException(
+              ErrorCode.POLICY_VIOLATION,
+              sum > APACHE_MAX_PARTITIONS ? TOO_MANY_PARTITIONS : limitViolation)
           : new InvalidAdminRequestException(ErrorCode.INVALID_PARTITIONS, limitViolation);
     }
     newPartitions = sum;
