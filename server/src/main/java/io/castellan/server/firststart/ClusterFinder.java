@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.QuorumWaitLimit;
 import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.QuorumVoter;
@@ -81,7 +82,7 @@ final class ClusterFinder implements AutoCloseable {
    * Waits until the cluster is known, and returns an {@code ENSEMBLE} or {@code RAFT} answer.
    *
    * @param scramUsers the credentials that the controller listener accepts meanwhile
-   * @throws ConfigException if the controllers reject this node
+   * @throws ConfigException if the controllers reject this node, or its time to wait has run out
    * @throws IOException if the controller listener cannot be bound
    */
   ControllerAnswer find(Map<String, Map<String, String>> scramUsers)
@@ -123,6 +124,7 @@ final class ClusterFinder implements AutoCloseable {
             "Node %d cannot join the controllers at %s: %s"
                 .formatted(config.node().nodeId(), others.values(), e.getMessage()));
       }
+      checkWait(System.nanoTime() - startNanos);
       if (System.nanoTime() - loggedNanos > PROGRESS_INTERVAL_NANOS) {
         loggedNanos = System.nanoTime();
         logWaiting(answers);
@@ -131,6 +133,15 @@ final class ClusterFinder implements AutoCloseable {
           .eventLoops()
           .schedule(() -> {}, BACKOFF.delayMs(attempt), TimeUnit.MILLISECONDS)
           .await();
+    }
+  }
+
+  /** The time for which a majority of voters waits for the rest does not count. */
+  private void checkWait(long waitedNanos) {
+    QuorumWaitLimit limit = config.broker() == null ? null : QuorumWaitLimit.of(config.settings());
+    long countedNanos = waitedNanos - (others.size() > 1 ? FOUNDING_DELAY_NANOS : 0);
+    if (limit != null && countedNanos > TimeUnit.MILLISECONDS.toNanos(limit.timeoutMs())) {
+      throw new ConfigException(limit.message());
     }
   }
 

@@ -8,6 +8,8 @@ import io.castellan.kafka.protocol.message.BrokerHeartbeat;
 import io.castellan.kafka.protocol.message.BrokerRegistration;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.KraftSettings;
+import io.castellan.server.config.QuorumWaitLimit;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.kraft.image.KraftFeatures;
@@ -48,6 +50,7 @@ final class BrokerSession {
   private final ControllerChannel channel;
   private final AppliedOffset applied;
   private final Lane lane;
+  private final @Nullable QuorumWaitLimit waitLimit;
 
   /** Lets the controller tell a repeated registration from that of another process with this id. */
   private final Uuid incarnation = UuidGenerator.next();
@@ -81,6 +84,7 @@ final class BrokerSession {
     this.channel = channel;
     this.applied = applied;
     this.lane = lane;
+    this.waitLimit = QuorumWaitLimit.of(config.settings());
   }
 
   /** Returns the epoch of the registration, or -1. Thread-safe. */
@@ -99,10 +103,24 @@ final class BrokerSession {
   }
 
   /**
+   * Returns a future that completes like the given one, unless the time for the quorum runs out.
+   * Thread-safe.
+   */
+  CompletableFuture<Void> awaitQuorum(CompletableFuture<Void> caughtUp) {
+    CompletableFuture<Void> result = caughtUp.copy();
+    if (waitLimit != null) {
+      String message = waitLimit.message();
+      Runnable giveUp = () -> result.completeExceptionally(new BrokerClusterJoinException(message));
+      lane.execute(() -> lane.schedule(settings.session().registrationTimeoutMs(), giveUp));
+    }
+    return result;
+  }
+
+  /**
    * Registers the broker, or amends its registration.
    *
    * @param previousEpoch the epoch whose records the logs still have in full, or -1 (KIP-966)
-   * @param done receives null, or why the controller has refused
+   * @param done receives null, or why the registration has failed
    */
   void register(
       List<BrokerEndpoint> endpoints, long previousEpoch, Consumer<@Nullable String> done) {
@@ -157,8 +175,18 @@ final class BrokerSession {
           }
         },
         failure -> {
+          long nowMs = lane.clock().monotonicMs();
+          QuorumWaitLimit limit = epoch < 0 ? waitLimit : null;
+          long nextDeadlineMs =
+              limit != null ? deadlineMs : nowMs + settings.session().registrationTimeoutMs();
+          if (limit != null && nowMs >= deadlineMs) {
+            done.accept(limit.message());
+            return;
+          }
           log.warn("Cannot register with the controller; retrying. {}", failure.getMessage());
-          lane.schedule(REGISTRATION_RETRY_MS, () -> register(endpoints, previousEpoch, done));
+          lane.schedule(
+              REGISTRATION_RETRY_MS,
+              () -> register(endpoints, previousEpoch, nextDeadlineMs, done));
         });
   }
 

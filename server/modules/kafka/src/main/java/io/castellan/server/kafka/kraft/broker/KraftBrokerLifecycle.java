@@ -109,7 +109,6 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void onDirectoriesOpened(LogDirectories opened) {
     opened.keepOnly(settings.directoryIds().keySet());
-
     node.previousRun().adoptEpochs(opened);
     directories = opened;
     session = new BrokerSession(config, opened, channels.heartbeats(), applied, lane);
@@ -117,7 +116,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
 
   @Override
   public CompletableFuture<Void> checkClusterSupported() {
-    return node.caughtUp();
+    return session().awaitQuorum(node.caughtUp());
   }
 
   @Override
