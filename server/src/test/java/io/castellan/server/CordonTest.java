@@ -154,10 +154,11 @@ final class CordonTest {
           Admin controller =
               Admin.create(
                   Map.of("bootstrap.controllers", "127.0.0.1:" + cluster.controllerPort(2)))) {
-        assertEquals(List.of(), cordoned(admin));
+        assertEquals(List.of(dir("a")), cordoned(admin));
         create(admin, new NewTopic("t", 2, (short) 1)).get();
         awaitLog("b", "t-0");
         awaitLog("b", "t-1");
+        assertRefused(InvalidReplicaAssignmentException.class, "", move(admin, "t", "a"));
         assertRefused(
             InvalidConfigurationException.class, "metadata.version >= 4.3-IV0", cordon(admin, "*"));
 
@@ -176,6 +177,30 @@ final class CordonTest {
             create(admin, new NewTopic("u", 1, (short) 1)));
         cordon(controller, dir("b")).get();
         Await.strictly("the smaller cordon", () -> cordoned(admin).equals(List.of(dir("b"))));
+      }
+    }
+  }
+
+  @Test
+  void anInitialTopicWaitsForTheCordonToBeLifted() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 2)) {
+      cluster.define(
+          2,
+          KraftTestCluster.COMBINED,
+          Map.of(
+              KraftConfig.QUORUM_TYPE,
+              "raft",
+              "log.dirs",
+              dir("a"),
+              KEY,
+              "*",
+              "castellan.initial.topics",
+              "first:1:1"));
+      cluster.start(2);
+      try (Admin admin = cluster.admin()) {
+        assertTrue(admin.listTopics().names().get().isEmpty());
+        cordon(admin, "").get();
+        awaitLog("a", "first-0");
       }
     }
   }

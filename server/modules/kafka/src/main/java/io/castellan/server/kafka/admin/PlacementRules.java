@@ -141,7 +141,6 @@ public final class PlacementRules {
         return "The manual partition assignment includes broker "
             + id
             + ", but no such broker is registered.";
-
       } else if (!seen.add(id)) {
         return "The manual partition assignment includes the broker " + id + " more than once.";
       }

@@ -33,7 +33,6 @@ final class CordonPublisher {
   private final LogDirectories directories;
   private final ConfigEntity self;
   private @Nullable Settings settings;
-  private Set<Path> cordoned = Set.of();
   private boolean isSupported;
   private boolean isWriting;
 
@@ -47,37 +46,37 @@ final class CordonPublisher {
   void onImage(ClusterImage image, Settings effective) {
     if (effective != settings || image.supportsCordons() != isSupported) {
       settings = effective;
-      apply(effective, image.supportsCordons());
+      isSupported = image.supportsCordons();
+      apply(effective, image.config(self).containsKey(CordonSettings.KEY));
     }
     updateMark();
   }
 
-  private void apply(Settings effective, boolean supported) {
+  private void apply(Settings effective, boolean isDynamic) {
     try {
       CordonSettings.check(effective);
     } catch (ConfigException e) {
       log.warn("{}. That entry is ignored", e.getMessage());
     }
     Set<Path> dirs = CordonSettings.dirs(effective);
-    boolean changed = !dirs.equals(cordoned) || (supported != isSupported && !dirs.isEmpty());
-    cordoned = dirs;
-    isSupported = supported;
-    if (!changed) {
-      return;
-    }
-    directories.setCordoned(dirs, supported);
-    lifecycle.onCordonChanged();
-    if (supported || dirs.isEmpty()) {
-      log.info("Changed the cordoned log directories cordoned={}", dirs);
-    } else {
+    if (!isSupported && CordonSettings.coversAllDirs(effective)) {
       log.warn(
-          "cordoned.log.dirs is not enforced below metadata.version {}. Upgrade that with kafka-features.sh",
+          "All log directories are cordoned, but below metadata.version {} this broker still gets new replicas. Upgrade that with kafka-features.sh",
           MetadataVersion.V4_3_IV0);
+      // Apache Kafka reports no cordon then. A dynamic value is from a release up to 0.4, and still
+      // keeps the balancer away.
+      dirs = isDynamic ? dirs : Set.of();
+    }
+    if (!dirs.equals(directories.cordoned())) {
+      directories.setCordoned(dirs);
+      lifecycle.onCordonChanged();
+      log.info("Changed the cordoned log directories cordoned={}", dirs);
     }
   }
 
   private void updateMark() {
     MetadataCache cache = lifecycle.metadataCache();
+    Set<Path> cordoned = directories.cordoned();
     boolean wanted =
         !cordoned.isEmpty()
             && !cache.image().isKraft()

@@ -36,7 +36,8 @@ final class InitialTopicCreator {
   /**
    * Creates the topics that are configured to exist at startup. If there are enough live brokers
    * for a topic's replication factor, this method waits until the topic exists, so that no client
-   * can auto-create it first. The other topics are created later, when more brokers join.
+   * can auto-create it first. The other topics are created later, when more brokers join or a
+   * cordon is lifted.
    */
   void createAll(String topics) throws Exception {
     MetadataCache metadata = lifecycle.metadataCache();
@@ -61,7 +62,8 @@ final class InitialTopicCreator {
   }
 
   private static boolean isDecidable(StartupTopicSpec topic, ClusterImage image) {
-    return image.topic(topic.name()) != null || image.brokers().size() >= topic.replicationFactor();
+    long open = image.brokers().keySet().stream().filter(id -> !image.isCordoned(id)).count();
+    return image.topic(topic.name()) != null || open >= topic.replicationFactor();
   }
 
   private void create(StartupTopicSpec topic, ClusterImage image, Runnable done) {

@@ -68,7 +68,6 @@ public final class LogDirectories implements AutoCloseable {
   private volatile Consumer<Path> onOffline = path -> {};
   private volatile Consumer<TopicPartition> onMoved = partition -> {};
   private volatile Set<Path> cordoned = Set.of();
-  private volatile Set<Path> avoided = Set.of();
   private volatile boolean possibleDataLoss;
   private volatile boolean acceptsLoss;
   private volatile @Nullable StorageException lastFailure;
@@ -503,20 +502,14 @@ public final class LogDirectories implements AutoCloseable {
     onMoved = listener;
   }
 
-  /**
-   * Sets the directories that take no new replicas (KIP-1066).
-   *
-   * @param enforced false if the cluster does not support cordons, so that they are only avoided
-   */
-  public void setCordoned(Set<Path> paths, boolean enforced) {
-    avoided = Set.copyOf(paths);
-    cordoned = enforced ? avoided : Set.of();
-    preferred.values().removeIf(directory -> cordoned.contains(directory.path()));
+  /** Sets the directories that take no new replicas (KIP-1066). */
+  public void setCordoned(Set<Path> paths) {
+    cordoned = Set.copyOf(paths);
+    preferred.values().removeIf(this::isCordoned);
   }
 
-  /** Returns whether a directory gets a new replica only if no other can take it. */
-  boolean isAvoided(LogDirectory directory) {
-    return avoided.contains(directory.path());
+  boolean isCordoned(LogDirectory directory) {
+    return cordoned.contains(directory.path());
   }
 
   public Set<Path> cordoned() {

@@ -207,7 +207,7 @@ final class LostLogGuard {
         && directories.online().stream().anyMatch(this::awaitsDisk)) {
       directories.online().stream()
           .filter(directory -> !awaitsDisk(directory))
-          .min(Comparator.comparing(directories::isAvoided))
+          .min(Comparator.comparing(directories::isCordoned))
           .ifPresent(
               directory -> directories.setPreferredDirectory(state.topicPartition(), directory));
     }

@@ -42,7 +42,7 @@ final class StorageLaneAssigner {
     this.bestFirst =
         Comparator.comparing(
                 (DirectoryLoad load) -> directories.isOffline(load.storage.directory()))
-            .thenComparing(load -> directories.isAvoided(load.storage.directory()))
+            .thenComparing(load -> directories.isCordoned(load.storage.directory()))
             .thenComparing(load -> load.storage.isStalled() || load.storage.fault() != null)
             .thenComparingInt(load -> load.partitions);
     storages.forEach(storage -> loads.put(storage.directory(), new DirectoryLoad(storage)));
