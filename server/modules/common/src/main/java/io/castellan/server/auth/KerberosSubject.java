@@ -6,8 +6,11 @@ import java.security.PrivilegedActionException;
 import java.security.PrivilegedExceptionAction;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
 import javax.security.auth.Subject;
 import javax.security.auth.kerberos.KerberosTicket;
+import javax.security.auth.login.AppConfigurationEntry;
 import javax.security.auth.login.LoginContext;
 import javax.security.auth.login.LoginException;
 import javax.security.sasl.SaslException;
@@ -29,8 +32,13 @@ record KerberosSubject(Subject subject, String principal) {
    */
   static KerberosSubject login(JaasSection section) throws IOException {
     try {
+      List<AppConfigurationEntry> modules = loginModules(section);
       LoginContext login =
-          new LoginContext(section.name(), new Subject(), callbacks -> {}, section.configuration());
+          new LoginContext(
+              section.name(),
+              new Subject(),
+              callbacks -> {},
+              JaasParser.configuration(name -> modules));
       login.login();
       Subject subject = login.getSubject();
       for (Principal principal : subject.getPrincipals()) {
@@ -44,6 +52,24 @@ record KerberosSubject(Subject subject, String principal) {
         "Kerberos login failed for JAAS section "
             + section.name()
             + ": no principal was found. Configure a keytab and a principal");
+  }
+
+  /**
+   * Leaves out Apache's modules. A section with several mechanisms has them beside Kerberos's, but
+   * they only hold options, and are not on the class path.
+   */
+  private static List<AppConfigurationEntry> loginModules(JaasSection section)
+      throws LoginException {
+    List<AppConfigurationEntry> modules =
+        Stream.of(section.configuration().getAppConfigurationEntry(section.name()))
+            .filter(
+                module ->
+                    !module.getLoginModuleName().matches("org\\.apache\\.(kafka|zookeeper)\\..*"))
+            .toList();
+    if (modules.isEmpty()) {
+      throw new LoginException("it has no Krb5LoginModule");
+    }
+    return modules;
   }
 
   /**
