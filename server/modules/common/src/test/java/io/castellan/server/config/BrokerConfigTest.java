@@ -105,10 +105,11 @@ class BrokerConfigTest {
     for (ConfigKey key : ConfigTable.broker().keys()) {
       // The node reads the keys for AMQP, automatic balancing, the schema registry and a standalone
       // controller (see StorageToolTest), not the broker. The running broker follows
-      // metric.reporters, which CruiseControlReporterTest covers. The reader of the file resolves
-      // relative paths (see InitCommandTest).
+      // metric.reporters, which CruiseControlReporterTest covers, and cordons (see CordonTest).
+      // The reader of the file resolves relative paths (see InitCommandTest).
       if (!UNSUPPORTED_KEYS.contains(key.name())
           && !key.name().equals("metric.reporters")
+          && !key.name().equals(CordonSettings.KEY)
           && !key.name().equals("castellan.paths.relative.to.config")
           && !key.name().matches("castellan\\.(amqp|auto\\.balance|schema|standalone)\\..*")) {
         boolean isZkTlsKey =
