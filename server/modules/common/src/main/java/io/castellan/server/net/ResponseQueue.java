@@ -158,6 +158,21 @@ public final class ResponseQueue {
   }
 
   /**
+   * Runs a task once the requests before the latest one have been answered, or the connection has
+   * closed. Until then its request counts like a queued response. Call on the event loop, after
+   * {@link #next}.
+   */
+  public void afterEarlierResponses(Runnable task) {
+    if (slots.size() == 1) {
+      task.run();
+    } else {
+      slots.getLast().onFirst = task;
+      count(slots.getLast().requestBytes);
+      updatePaused();
+    }
+  }
+
+  /**
    * Closes the connection after the last response, because no more requests will arrive. Call on
    * the event loop.
    */
@@ -260,6 +275,7 @@ public final class ResponseQueue {
     closing = true;
     for (Slot slot : slots) {
       slot.discard();
+      slot.startWaitingTask();
     }
     slots.clear();
     // On a closing connection, drainArrivals() releases the queued messages instead of writing
@@ -383,6 +399,9 @@ public final class ResponseQueue {
         closeAfterWrites();
       }
     }
+    if (!slots.isEmpty()) {
+      slots.getFirst().startWaitingTask();
+    }
     updatePaused();
   }
 
@@ -460,6 +479,9 @@ public final class ResponseQueue {
     // event loop.
     private boolean arrived;
 
+    /** The task of {@link #afterEarlierResponses}. Owned by the event loop. */
+    private @Nullable Runnable onFirst;
+
     Slot(ResponseQueue queue, int requestBytes, int weight) {
       this.weight = weight;
       this.queue = queue;
@@ -513,6 +535,14 @@ public final class ResponseQueue {
      */
     void onArrived() {
       arrived = state == DONE;
+    }
+
+    void startWaitingTask() {
+      if (onFirst != null) {
+        queue.channel.eventLoop().execute(onFirst); // The caller is iterating over the slots.
+        onFirst = null;
+        queue.count(-requestBytes);
+      }
     }
 
     /**

@@ -57,6 +57,21 @@ class ResponseQueueTest {
   }
 
   @Test
+  void waitingRequestsCountLikeQueuedResponses() {
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next((int) ResponseQueue.PAUSE_QUEUED_BYTES, 1);
+    responses.afterEarlierResponses(() -> second.send("second"));
+    responses.onReadComplete();
+    assertFalse(channel.config().isAutoRead());
+
+    first.send("first");
+    channel.runPendingTasks();
+
+    assertEquals(List.of("first", "second"), List.copyOf(channel.outboundMessages()));
+    assertTrue(channel.config().isAutoRead());
+  }
+
+  @Test
   void flushCanBeDelayedUntilQueuedEventLoopTasksHaveRun() {
     List<Object> sentBefore = new ArrayList<>();
     responses.next().send("receipt");

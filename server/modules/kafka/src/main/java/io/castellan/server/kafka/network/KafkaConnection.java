@@ -23,7 +23,9 @@ import io.netty.util.concurrent.ScheduledFuture;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -39,7 +41,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Requests are dispatched in order without waiting for earlier responses. Requests that must not
  * be reordered, such as two Produce requests for one partition, run on the same lane, which keeps
- * their order.
+ * their order. Only {@link #QUERIES} wait.
  */
 final class KafkaConnection extends ChannelInboundHandlerAdapter {
   /**
@@ -73,6 +75,19 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
    * are pending, the Produce response is sent first.
    */
   private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
+
+  /**
+   * The APIs that read a partition's state. They are handled once the earlier requests have been
+   * answered. Their response cannot leave sooner, and must not describe an older state than the one
+   * before it. A ListOffsets behind a delayed fetch would take back the consumer's high watermark,
+   * and Kafka Streams would wait for that partition's next record.
+   */
+  private static final Set<ApiKey> QUERIES =
+      EnumSet.of(
+          ApiKey.LIST_OFFSETS,
+          ApiKey.METADATA,
+          ApiKey.OFFSET_FETCH,
+          ApiKey.OFFSET_FOR_LEADER_EPOCH);
 
   /** The size of records above which a response is worth tracking until it has been sent. */
   private static final int BULK_BYTES = 32 * 1024;
@@ -422,6 +437,21 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             requestMetrics,
             socketMetrics,
             ms -> throttleChannel(ctx, context.throttledBy(), ms));
+    // A large request must not keep the memory that all connections share while it waits.
+    if (QUERIES.contains(header.apiKey())
+        && context.weightBytes() < LargeMessageMemoryLimiter.THRESHOLD_BYTES) {
+      responses.afterEarlierResponses(() -> handle(binding, context, request, responder));
+    } else {
+      handle(binding, context, request, responder);
+    }
+    taskBatcher.produceTimer = null;
+  }
+
+  private static <Q extends Record, R extends Record> void handle(
+      KafkaApiHandlerBinding<Q, R> binding,
+      RequestContext context,
+      Q request,
+      KafkaResponseSender<R> responder) {
     try {
       binding
           .handler()
@@ -434,7 +464,6 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     } catch (RuntimeException | StackOverflowError failure) {
       responder.fail(context, failure);
     }
-    taskBatcher.produceTimer = null;
   }
 
   /**

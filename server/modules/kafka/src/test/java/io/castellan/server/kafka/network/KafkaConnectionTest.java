@@ -13,6 +13,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.JoinGroup;
+import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
@@ -70,6 +71,7 @@ class KafkaConnectionTest {
   private final List<KafkaRequestResponder<JoinGroup.Response>> joins = new ArrayList<>();
   private final List<KafkaRequestResponder<SyncGroup.Response>> syncs = new ArrayList<>();
 
+  private int queries;
   private RuntimeException failure = new IllegalStateException("a bug");
   private final AtomicBoolean aclsLoaded = new AtomicBoolean();
   private final AclAuthorizer authorizer =
@@ -81,6 +83,12 @@ class KafkaConnectionTest {
         JoinGroup.Request.class, (context, request, responder) -> joins.add(responder));
     handlers.<SyncGroup.Request, SyncGroup.Response>register(
         SyncGroup.Request.class, (context, request, responder) -> syncs.add(responder));
+    handlers.<ListOffsets.Request, ListOffsets.Response>register(
+        ListOffsets.Request.class,
+        (context, request, responder) -> {
+          queries++;
+          responder.send(new ListOffsets.Response(0, List.of()));
+        });
     handlers.<DescribeGroups.Request, DescribeGroups.Response>register(
         DescribeGroups.Request.class,
         (context, request, responder) -> {
@@ -272,6 +280,28 @@ class KafkaConnectionTest {
     assertEquals(
         ErrorCode.UNKNOWN_SERVER_ERROR.code(), receive(JoinGroup.Response.class).errorCode());
     assertTrue(connection.isOpen());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void queryIsHandledWhenTheDelayedRequestBeforeItEnds(boolean disconnects) {
+    startupGate.open();
+    var query = new ListOffsets.Request(-1, (byte) 0, List.of(), 0);
+    send(ApiKey.LIST_OFFSETS, ListOffsets.Request.class, query);
+    sendSyncGroup();
+    send(ApiKey.LIST_OFFSETS, ListOffsets.Request.class, query);
+    send(ApiKey.LIST_OFFSETS, ListOffsets.Request.class, query);
+    advanceTime(0);
+    assertEquals(1, queries);
+
+    if (disconnects) {
+      connection.close();
+    }
+    syncs.get(0).send(syncResponse(1));
+    advanceTime(0);
+
+    assertEquals(3, queries);
+    assertEquals(disconnects ? 1 : 4, connection.outboundMessages().size());
   }
 
   @Test
