@@ -8,9 +8,11 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -46,6 +48,7 @@ class ShareGroupBrokerCrashTest {
                       RECORDS,
                       Long.toString(first.pid())),
               task -> new Thread(task, "members").start());
+      Await.until("the client to kill the broker", Duration.ofMinutes(2), () -> !first.isAlive());
       first.awaitExit();
       first.kill();
       try (ServerProcess second = start(data)) {
