@@ -161,6 +161,8 @@ class KafkaResponseFieldsParityTest {
     return transcript
         .replace("perations=3400", "perations=328")
         .replaceAll("(Rebalance type=.*) members=.*", "$1")
+        // Joins the two ranges of versions that differed only in those operations.
+        .replaceAll("(v\\d)(?:-5)?(: .*perations=328.*\n) +v6-10\\2", "$1-10$2")
         .replaceAll(
             "(?s)\\? (unknown group, commit of a member|ListOffsets, the same partition twice)\n"
                 + ".*?(?=\\? )",
