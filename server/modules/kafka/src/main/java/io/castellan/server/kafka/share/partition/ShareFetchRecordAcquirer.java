@@ -13,7 +13,7 @@ import java.util.List;
  * record that makes the consumer fail all that came with it. Invariants:
  *
  * <ul>
- *   <li>Records are acquired in offset order, and no available one is passed over.
+ *   <li>Records are acquired in offset order, and no available one is skipped.
  *   <li>Only throttling, a strict record limit or the end of the read divides a batch.
  *   <li>A throttled record shares a fetch only with records of its own batch: at most half of the
  *       batch's original size, and half as many on each later delivery. Its last delivery is alone.

@@ -254,7 +254,7 @@ final class SharePartitionSimulator {
         acquired);
     check(
         !log.records.contains(offset) || (count > 0 && acquired.get(0).firstOffset() == offset),
-        "The first available record was passed over",
+        "The first available record was skipped",
         offset);
     return acquired;
   }
