@@ -22,9 +22,9 @@ RUN mkdir /archive && tar -xzf server/target/castellan-*.tar.gz -C /archive --st
 
 FROM ${BASE_IMAGE} AS installed
 # The health checks of existing compose files call nc, curl and wget, and their HOSTNAME_COMMAND calls route or ifconfig.
-# The Helm chart's start script calls openssl.
+# The Helm chart's start script calls openssl, and its hooks call curl and jq.
 RUN apt-get update && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl net-tools netcat-openbsd openssl tini wget && \
+    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl jq net-tools netcat-openbsd openssl tini wget && \
     { command -v java || DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jre-headless; } && \
     rm -rf /var/lib/apt/lists/*
 

@@ -19,7 +19,7 @@ for script in "$home"/bin/{castellan,connect-*,kafka-*,schema-registry-*,zk*,zoo
   ln -sf "$script" "/usr/bin/${name%.sh}"
 done
 ln -sf "$home/docker/castellan-zookeeper" /usr/bin/zkServer.sh
-ln -s "$home/docker/castellan-entrypoint" "$home/docker/castellan-health" /usr/bin/
+ln -s "$home"/docker/castellan-{entrypoint,health,rollout} /usr/bin/
 ln -sf "$home"/docker/{cub,dub} /usr/local/bin/
 
 # Only bin is linked under /opt/bitnami, because the server takes a config file there for one that the user has mounted.

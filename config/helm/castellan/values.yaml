@@ -102,7 +102,15 @@ jvmOptions: ""
 
 # How long a rolling restart waits after a pod is ready, which means back in its ISRs.
 minReadySeconds: 30
+# How long a server may take to shut down, after it has waited for its turn.
 terminationGracePeriodSeconds: 120
+rollout:
+  # How long a pod that is updated, evicted or deleted keeps serving while the cluster cannot do without it. 0 stops it at once.
+  waitSeconds: 86400
+  # Creates a Role with which the pods read and delete each other. Without it they do not take turns, or replace a broken pod first.
+  rbac: true
+  # An upgrade restarts no pod, and each is updated when you delete it.
+  manual: false
 podDisruptionBudget:
   enabled: true
 

@@ -186,4 +186,8 @@ if [ -d "$SECRETS/cluster" ]; then
   if [ -n "${KAFKA_PROCESS_ROLES:-}" ]; then configure_controller_sasl; else configure_zookeeper_sasl; fi
   export CASTELLAN_OPTS="-Djava.security.auth.login.config=$JAAS_FILE ${CASTELLAN_OPTS:-}"
 fi
+if command -v castellan-rollout >/dev/null; then # Images up to 0.4 lack it.
+  echo $$ >"${TMPDIR:-/tmp}/server.pid"
+  (castellan-rollout start &)
+fi
 exec castellan-entrypoint castellan run --from-env

@@ -16,6 +16,20 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 
+{{/* An object's metadata, to which annotations may be appended. Takes a list of the root context and the name. */}}
+{{- define "castellan.metadata" -}}
+metadata:
+  name: {{ last . }}
+  namespace: {{ (first .).Release.Namespace | quote }}
+  labels:
+    {{- include "castellan.labels" (first .) | nindent 4 }}
+{{- end -}}
+
+{{/* The number of pods by the name of their StatefulSet, as YAML. */}}
+{{- define "castellan.statefulSets" -}}
+{{ include "castellan.fullname" . }}: {{ include "castellan.brokerCount" . }}
+{{- end -}}
+
 {{- define "castellan.image" -}}
 {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
 {{- end -}}

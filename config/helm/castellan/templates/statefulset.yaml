@@ -1,4 +1,7 @@
 {{- include "castellan.validate" . -}}
+{{- include "castellan.validateRollout" . -}}
+{{- $wait := int (include "castellan.stopWaitSeconds" .) -}}
+{{- $shutdown := int .Values.terminationGracePeriodSeconds -}}
 {{- $name := include "castellan.fullname" . -}}
 {{- $secured := include "castellan.secured" . -}}
 {{- $metadata := include "castellan.metadataVolume" . -}}
@@ -20,7 +23,7 @@ spec:
   # A pod is ready only with a quorum, so the first pod must not be ready before the second is created.
   podManagementPolicy: Parallel
   updateStrategy:
-    type: RollingUpdate
+    {{- include "castellan.updateStrategy" . | nindent 4 }}
   minReadySeconds: {{ int .Values.minReadySeconds }}
   selector:
     matchLabels:
@@ -45,7 +48,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
+      terminationGracePeriodSeconds: {{ add $wait $shutdown }}
       {{- range $key := list "imagePullSecrets" "nodeSelector" "priorityClassName" "serviceAccountName" "tolerations" "topologySpreadConstraints" "affinity" }}
       {{- with get $.Values $key }}
       {{- dict $key . | toYaml | nindent 6 }}
@@ -127,6 +130,14 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
+            terminationGracePeriodSeconds: {{ $shutdown }}
+          {{- if $wait }}
+          lifecycle:
+            preStop:
+              exec:
+                # Process 1's output is the pod's log.
+                command: [bash, -c, "exec castellan-rollout stop {{ $wait }} {{ $shutdown }} > >(cat >/proc/1/fd/1 || cat) 2>&1"]
+          {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
@@ -137,6 +148,9 @@ spec:
             - {name: {{ $metadata }}, mountPath: /var/lib/{{ $metadata }}}
             - {name: tmp, mountPath: /tmp}
             - {name: chart, mountPath: /etc/castellan/chart, readOnly: true}
+            {{- if include "castellan.rolloutAccount" . }}
+            - {name: rollout, mountPath: /etc/castellan/rollout, readOnly: true}
+            {{- end }}
             {{- if (.Values.amqp).enabled }}
             - {name: amqp, mountPath: /etc/rabbitmq, readOnly: true}
             {{- end }}
@@ -161,6 +175,10 @@ spec:
         - name: chart
           configMap:
             name: {{ $name }}-start
+        {{- if include "castellan.rolloutAccount" . }}
+        - name: rollout
+          secret: {secretName: {{ $name }}-rollout, optional: true}
+        {{- end }}
         {{- if (.Values.amqp).enabled }}
         - name: amqp
           configMap:

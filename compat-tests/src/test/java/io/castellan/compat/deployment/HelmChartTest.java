@@ -296,14 +296,15 @@ class HelmChartTest {
     ExternalCommand.of("cp", released.resolve("values.yaml").toString(), reusing.toString())
         .output();
 
-    var installed = specWithout(RenderedHelmChart.of(released, values), "template");
-    assertEquals(installed, specWithout(RenderedHelmChart.of(values), "template"));
-    assertEquals(installed, specWithout(RenderedHelmChart.of(reusing, values), "template"));
+    String[] mutable = {"template", "updateStrategy"};
+    var installed = specWithout(RenderedHelmChart.of(released, values), mutable);
+    assertEquals(installed, specWithout(RenderedHelmChart.of(values), mutable));
+    assertEquals(installed, specWithout(RenderedHelmChart.of(reusing, values), mutable));
   }
 
-  private static Map<String, YamlNode> specWithout(RenderedHelmChart chart, String field) {
+  private static Map<String, YamlNode> specWithout(RenderedHelmChart chart, String... fields) {
     Map<String, YamlNode> spec = chart.statefulSetSpec().entries();
-    spec.remove(field);
+    List.of(fields).forEach(spec::remove);
     return spec;
   }
 
