@@ -167,6 +167,9 @@ check_drained() {
 if [ "${1:-}" = check-drained ]; then
   check_drained "$2" "$3"
   exit
+elif [ "${1:-}" = client-config ]; then
+  print_client_config
+  exit
 fi
 
 # During an upgrade from a chart up to 0.3, a pod that has not been replaced yet may restart with this script and without the variable.
