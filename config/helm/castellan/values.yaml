@@ -48,6 +48,17 @@ tls:
   existingSecret: ""
   # Whether Kafka clients need a certificate: none, requested or required.
   clientAuth: none
+  # In place of existingSecret, cert-manager issues and renews the certificate, in the Secret NAME-issued-tls.
+  certManager:
+    enabled: false
+    # Your issuer, such as {name: company-ca, kind: ClusterIssuer}. It must write ca.crt. Without one, the chart creates a CA.
+    issuerRef: {}
+    # Both are in hours. By default, the certificate is renewed when a third of its duration is left.
+    duration: 2160h
+    renewBefore: ""
+    # Names and addresses besides those of the pods, the Services and external.hosts.
+    dnsNames: []
+    ipAddresses: []
 
 sasl:
   enabled: false

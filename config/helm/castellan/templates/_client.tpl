@@ -29,7 +29,7 @@ memory, and with tls it has /etc/castellan/tls/ca.crt. Takes a dict:
 {{- $optional := not (empty .optional) -}}
 {{- $sources := dict "tmp" (dict "mountPath" "/tmp" "emptyDir" dict) -}}
 {{- $_ := set $sources "credentials" (dict "mountPath" "/run/castellan" "emptyDir" (dict "medium" "Memory" "sizeLimit" "4Mi")) -}}
-{{- with $values.tls.existingSecret -}}
+{{- with include "castellan.tlsSecret" $root -}}
 {{- $_ := set $sources "tls" (dict "secret" (dict "secretName" . "optional" $optional "items" (list (dict "key" "ca.crt" "path" "ca.crt")))) -}}
 {{- end -}}
 {{- if .nodeLogin -}}

@@ -48,6 +48,11 @@ metadata:
 {{ .Values.clusterSecret | default (printf "%s-cluster" (include "castellan.fullname" .)) }}
 {{- end -}}
 
+{{/* The name of the Secret with tls.crt, tls.key and ca.crt, or nothing without TLS. */}}
+{{- define "castellan.tlsSecret" -}}
+{{ if (.Values.tls.certManager).enabled }}{{ include "castellan.fullname" . }}-issued-tls{{ else }}{{ .Values.tls.existingSecret }}{{ end }}
+{{- end -}}
+
 {{/* The conditions below print "true" or nothing. */}}
 {{- define "castellan.secured" -}}
 {{ if or .Values.tls.enabled .Values.sasl.enabled }}true{{ end }}

@@ -7,8 +7,8 @@
 {{- if lt $brokers $replicas -}}
 {{- fail (printf "brokerCount is %d, but it includes the %d voters of replicaCount, which cannot be removed. Raise brokerCount" $brokers $replicas) -}}
 {{- end -}}
-{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) -}}
-{{- fail "tls.enabled is true, but tls.existingSecret is empty. Name a Secret with tls.crt, tls.key and ca.crt" -}}
+{{- if and .Values.tls.enabled (not (include "castellan.tlsSecret" .)) -}}
+{{- fail "tls.enabled is true, but tls.existingSecret is empty. Name a Secret with tls.crt, tls.key and ca.crt, or set tls.certManager.enabled=true" -}}
 {{- end -}}
 {{- if and (not .Values.tls.enabled) (or .Values.tls.existingSecret (ne .Values.tls.clientAuth "none")) -}}
 {{- fail "tls.existingSecret or tls.clientAuth is set, but tls.enabled is false, so nothing would be encrypted. Set tls.enabled=true" -}}

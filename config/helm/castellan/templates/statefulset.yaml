@@ -7,7 +7,7 @@
 {{- $metadata := include "castellan.metadataVolume" . -}}
 {{- $secrets := dict -}}
 {{- if $secured }}{{ $_ := set $secrets "cluster" (include "castellan.clusterSecret" .) }}{{ end -}}
-{{- with .Values.tls.existingSecret }}{{ $_ := set $secrets "tls" . }}{{ end -}}
+{{- with include "castellan.tlsSecret" . }}{{ $_ := set $secrets "tls" . }}{{ end -}}
 {{- with .Values.sasl.existingSecret }}{{ $_ := set $secrets "kafka-users" . }}{{ end -}}
 {{- with .Values.zookeeper.existingSecret }}{{ $_ := set $secrets "zookeeper-users" . }}{{ end -}}
 apiVersion: apps/v1
