@@ -1,6 +1,7 @@
 # 1, 3 or 5: how many pods vote in the ZooKeeper ensemble or the KRaft quorum. It cannot be changed after the installation.
 replicaCount: 3
-# The number of pods, voters included. Each is a broker. The default is replicaCount. Before you lower it, run "castellan drain".
+# The number of brokers, of which the first are the voters unless the controllers are dedicated. The default is replicaCount.
+# Before you lower it, run "castellan drain".
 brokerCount: null
 
 # Spreads the pods over the zones, and makes a pod's zone its broker.rack. Pods need the label topology.kubernetes.io/zone, which
@@ -22,6 +23,16 @@ config: {}
 # Makes the voters KRaft controllers, without ZooKeeper. It cannot be changed after the installation.
 kraft:
   enabled: false
+  # Runs the voters as a StatefulSet of their own, NAME-controller, without brokers. It cannot be changed after the installation.
+  dedicatedControllers: false
+
+# What differs for dedicated controllers, such as "resources: {limits: {memory: 512Mi}}". Otherwise they have the brokers' values.
+#   These replace the brokers' values:  resources, jvmOptions, nodeSelector, tolerations, priorityClassName, extraEnv, extraVolumes,
+#                                       extraVolumeMounts, podDisruptionBudget.enabled, persistence.storageClass
+#   These add to them:                  config, podAnnotations, podLabels
+#   These are never inherited:          affinity, topologySpreadConstraints
+# A controller has one volume. Its size is persistence.size here, and by default the brokers' persistence.metadataSize.
+controller: {}
 
 zookeeper:
   # Keys of zoo.cfg, such as "maxClientCnxns: 200".

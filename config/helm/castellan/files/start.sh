@@ -18,21 +18,34 @@ fail() {
   exit 2
 }
 
-# Keeps a pod's metadata away from a quorum of another size, whose empty members could outvote it. The templates refuse that too, but
+# Keeps a pod's metadata away from another quorum, whose empty members could outvote it. The templates refuse that too, but
 # "helm template" cannot see volumes that have outlived their StatefulSet.
-check_quorum_size() {
-  local volume=/var/lib/zookeeper size=$QUORUM_SIZE
+check_quorum() {
+  local volume=/var/lib/zookeeper size=$QUORUM_SIZE created=$dedicated
   [ -z "${KAFKA_PROCESS_ROLES:-}" ] || volume=/var/lib/metadata
   if [ -s $volume/quorum-size ]; then
-    size=$(<$volume/quorum-size)
+    read -r size created <<<"$(<$volume/quorum-size)"
+  elif [ -e $volume/log/meta.properties ]; then
+    created=""
   elif [ -e $volume/data/version-2/currentEpoch ]; then
     size=3 # Charts up to 0.3 run an ensemble of three or a standalone server, and do not write the file.
   elif compgen -G "$volume/log/version-2/log.*" >/dev/null; then
     size=1
   fi
+  [ "$created" = "$dedicated" ] ||
+    fail "kraft.dedicatedControllers has changed since the volumes of $POD_NAME were created. Uninstall the release, and install it with the previous value"
   [ "$size" = "$QUORUM_SIZE" ] ||
     fail "replicaCount is $QUORUM_SIZE, but the volumes of $POD_NAME were created with $size. Set replicaCount=$size, and use brokerCount to add brokers"
-  [ -s $volume/quorum-size ] || { echo "$size" >$volume/quorum-size && sync $volume/quorum-size $volume; }
+  [ -s $volume/quorum-size ] || { echo "$size${dedicated:+ $dedicated}" >$volume/quorum-size && sync $volume/quorum-size $volume; }
+}
+
+check_controller() {
+  local host=${KAFKA_ADVERTISED_LISTENERS#*://}
+  host=${host%:*}
+  [ "${POD_NAME##*-}" -lt "$QUORUM_SIZE" ] || fail "pod $POD_NAME is not one of the release's $QUORUM_SIZE voters. Scale the StatefulSet back"
+  [[ -s $SECRETS/tls/tls.crt && ${!KAFKA_*} != *ENDPOINT_IDENTIFICATION_ALGORITHM* ]] || return 0
+  [[ $(openssl x509 -in "$SECRETS/tls/tls.crt" -noout -checkhost "$host") != *"NOT match"* ]] ||
+    fail "the certificate in tls.existingSecret is not valid for the controllers. Add the name *.${host#*.}"
 }
 
 configure_non_voter() {
@@ -174,8 +187,12 @@ fi
 
 # During an upgrade from a chart up to 0.3, a pod that has not been replaced yet may restart with this script and without the variable.
 if [ -n "${QUORUM_SIZE:-}" ]; then
-  [ "${POD_NAME##*-}" -lt "$QUORUM_SIZE" ] || configure_non_voter
-  check_quorum_size
+  case ${KAFKA_PROCESS_ROLES:-} in
+    controller) dedicated=dedicated; check_controller ;;
+    broker) dedicated=dedicated; configure_non_voter ;;
+    *) dedicated=""; [ "${POD_NAME##*-}" -lt "$QUORUM_SIZE" ] || configure_non_voter ;;
+  esac
+  check_quorum
 fi
 [[ ! -v POD_ZONE || -n $POD_ZONE ]] ||
   fail "zones.enabled is true, but pod $POD_NAME has no label topology.kubernetes.io/zone. Kubernetes copies it from the node since 1.35. Set zones.enabled=false"
@@ -185,7 +202,7 @@ if [ -d "$SECRETS/cluster" ]; then
   [ -s "$SECRETS/cluster/password" ] || fail "the Secret in clusterSecret has no password. Add the key \"password\" with a long random value"
   : >"$JAAS_FILE"
   print_client_config >$CLIENT_CONFIG
-  configure_kafka_sasl
+  [ "${KAFKA_PROCESS_ROLES:-}" = controller ] || configure_kafka_sasl
   if [ -n "${KAFKA_PROCESS_ROLES:-}" ]; then configure_controller_sasl; else configure_zookeeper_sasl; fi
   export CASTELLAN_OPTS="-Djava.security.auth.login.config=$JAAS_FILE ${CASTELLAN_OPTS:-}"
 fi

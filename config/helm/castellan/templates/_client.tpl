@@ -1,6 +1,6 @@
-{{/* The voters' internal listeners. They resolve while the pods are not ready, unlike the clients' Service. */}}
+{{/* The first brokers' internal listeners. They resolve while the pods are not ready, unlike the clients' Service. */}}
 {{- define "castellan.internalServers" -}}
-{{- range $ordinal := until (int .Values.replicaCount) }}
+{{- range $ordinal := until (int (include "castellan.minBrokerCount" .)) }}
 {{- if $ordinal }},{{ end }}{{ include "castellan.fullname" $ }}-{{ $ordinal }}.{{ include "castellan.podDomain" $ }}:9093
 {{- end }}
 {{- end -}}

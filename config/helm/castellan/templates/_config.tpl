@@ -6,13 +6,19 @@
 {{- $internal := printf "%s%s" (ternary "SASL_" "" (not (empty $secured))) (ternary "SSL" "PLAINTEXT" .Values.tls.enabled) -}}
 {{- $external := .Values.external.enabled -}}
 {{- $kraft := include "castellan.kraft" . -}}
-log.dirs: /var/lib/castellan/kafka
+{{- $dedicated := include "castellan.dedicatedControllers" . -}}
+log.dirs: {{ if .Controller }}/var/lib/metadata/log{{ else }}/var/lib/castellan/kafka{{ end }}
 {{- if $kraft }}
 {{- $voters := list }}
 {{- range $ordinal := until (int .Values.replicaCount) }}
+{{- if $dedicated }}
+{{- $voters = append $voters (printf "%d@%s-%d.%s:9095" (add 9000 $ordinal) (include "castellan.controllerName" $) $ordinal (include "castellan.controllerDomain" $)) }}
+{{- else }}
 {{- $voters = append $voters (printf "%d@%s-%d.%s:9095" $ordinal (include "castellan.fullname" $) $ordinal (include "castellan.podDomain" $)) }}
 {{- end }}
-process.roles: broker,controller
+{{- end }}
+process.roles: {{ if .Controller }}controller{{ else if $dedicated }}broker{{ else }}broker,controller{{ end }}
+# The server takes the id of the voter with this name, or else the pod's ordinal.
 node.id: $(POD_NAME)
 metadata.log.dir: /var/lib/metadata/log
 controller.listener.names: CONTROLLER
@@ -25,7 +31,12 @@ listener.name.controller.sasl.enabled.mechanisms: PLAIN
 broker.id: $(POD_NAME)
 zookeeper.connect: localhost:2181
 {{- end }}
-listeners: CLIENT://:9092,INTERNAL://:9093{{ if $external }},EXTERNAL://:9094{{ end }}{{ if $kraft }},CONTROLLER://:9095{{ end }}
+{{- if .Controller }}
+listeners: CONTROLLER://:9095
+advertised.listeners: CONTROLLER://$(POD_NAME).{{ include "castellan.controllerDomain" . }}:9095
+listener.security.protocol.map: CONTROLLER:{{ $internal }}
+{{- else }}
+listeners: CLIENT://:9092,INTERNAL://:9093{{ if $external }},EXTERNAL://:9094{{ end }}{{ if include "castellan.hasController" . }},CONTROLLER://:9095{{ end }}
 advertised.listeners: CLIENT://{{ $host }}:9092,INTERNAL://{{ $host }}:9093
 listener.security.protocol.map: CLIENT:{{ $client }},INTERNAL:{{ $internal }}{{ if $external }},EXTERNAL:{{ $client }}{{ end }}{{ if $kraft }},CONTROLLER:{{ $internal }}{{ end }}
 inter.broker.listener.name: INTERNAL
@@ -39,12 +50,15 @@ listener.name.internal.sasl.enabled.mechanisms: PLAIN
 {{- if .Values.sasl.enabled }}
 sasl.enabled.mechanisms: {{ join "," .Values.sasl.mechanisms }}
 {{- end }}
+{{- end }}
 {{- if .Values.tls.enabled }}
 ssl.keystore.type: PEM
 ssl.keystore.location: /run/castellan/keystore.pem
 ssl.truststore.type: PEM
 ssl.truststore.location: /etc/castellan/tls/ca.crt
+{{- if not .Controller }}
 listener.name.client.ssl.client.auth: {{ .Values.tls.clientAuth }}
+{{- end }}
 {{- if $external }}
 listener.name.external.ssl.client.auth: {{ .Values.tls.clientAuth }}
 {{- end }}
@@ -63,10 +77,16 @@ super.users: {{ prepend .Values.acls.superUsers "User:castellan-node" | join ";"
 {{- end }}
 {{- end -}}
 
+{{/* Of internal topics, and by default of others. Dedicated controllers say nothing of the number of brokers, so "config" has a say. */}}
+{{- define "castellan.replicationFactor" -}}
+{{- $configured := and (include "castellan.dedicatedControllers" .) (int (get (.Values.config | default dict) "default.replication.factor")) -}}
+{{ min ($configured | default .Values.replicaCount) 3 }}
+{{- end -}}
+
 {{/* The broker keys that "config" may override. */}}
 {{- define "castellan.defaultBrokerConfig" -}}
-{{- $replicas := min .Values.replicaCount 3 -}}
-{{- $minIsr := min $replicas 2 -}}
+{{- $replicas := int (include "castellan.replicationFactor" .) -}}
+{{- $minIsr := max (sub $replicas 1) 1 -}}
 default.replication.factor: {{ $replicas }}
 min.insync.replicas: {{ $minIsr }}
 offsets.topic.replication.factor: {{ $replicas }}
@@ -158,7 +178,7 @@ rabbitmq.conf: |
   {{- end }}
 {{- end -}}
 
-{{/* A voter's environment, which start.sh adapts for the other pods. Kubernetes expands $(NAME) in a value, and reads $$ as $. */}}
+{{/* The environment of a StatefulSet's first pods, which start.sh adapts for the others. Kubernetes expands $(NAME) in a value, and reads $$ as $. */}}
 {{- define "castellan.env" -}}
 - name: POD_NAME
   valueFrom:
@@ -166,7 +186,7 @@ rabbitmq.conf: |
       fieldPath: metadata.name
 - name: QUORUM_SIZE
   value: {{ int .Values.replicaCount | quote }}
-{{- if (.Values.zones).enabled }}
+{{- if and (.Values.zones).enabled (not .Controller) }}
 - name: POD_ZONE
   valueFrom:
     fieldRef:
@@ -178,7 +198,7 @@ rabbitmq.conf: |
     fieldRef:
       fieldPath: status.hostIP
 - name: EXTERNAL_ADDRESSES
-  value: {{ include "castellan.externalAddresses" (list . .Values.replicaCount) | quote }}
+  value: {{ include "castellan.externalAddresses" (list . (include "castellan.minBrokerCount" .)) | quote }}
 {{- end }}
 {{- /* A replaced pod has a new address, so DNS results must not be cached for the JVM's default of 30 s. */}}
 - name: CASTELLAN_OPTS

@@ -5,7 +5,7 @@
 {{- end -}}
 
 {{- define "castellan.selectorLabels" -}}
-app.kubernetes.io/name: castellan
+app.kubernetes.io/name: castellan{{ if .Controller }}-controller{{ end }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
@@ -27,7 +27,10 @@ metadata:
 
 {{/* The number of pods by the name of their StatefulSet, as YAML. */}}
 {{- define "castellan.statefulSets" -}}
-{{ include "castellan.fullname" . }}: {{ include "castellan.brokerCount" . }}
+{{ include "castellan.fullname" . | quote }}: {{ include "castellan.brokerCount" . }}
+{{- if include "castellan.dedicatedControllers" . }}
+{{ include "castellan.controllerName" . }}: {{ int .Values.replicaCount }}
+{{- end }}
 {{- end -}}
 
 {{- define "castellan.image" -}}
@@ -42,6 +45,11 @@ metadata:
 {{/* The pod template must not depend on this, or adding a broker would restart the others. */}}
 {{- define "castellan.brokerCount" -}}
 {{ .Values.brokerCount | default .Values.replicaCount | int }}
+{{- end -}}
+
+{{/* The lowest brokerCount, and so the number of brokers that always exist. */}}
+{{- define "castellan.minBrokerCount" -}}
+{{ if include "castellan.dedicatedControllers" . }}{{ include "castellan.replicationFactor" . }}{{ else }}{{ int .Values.replicaCount }}{{ end }}
 {{- end -}}
 
 {{- define "castellan.clusterSecret" -}}

@@ -4,7 +4,7 @@
 {{- $brokers := int (include "castellan.brokerCount" .) -}}
 {{- $secured := include "castellan.secured" . -}}
 
-{{- if lt $brokers $replicas -}}
+{{- if and (lt $brokers $replicas) (not (include "castellan.dedicatedControllers" .)) -}}
 {{- fail (printf "brokerCount is %d, but it includes the %d voters of replicaCount, which cannot be removed. Raise brokerCount" $brokers $replicas) -}}
 {{- end -}}
 {{- if and .Values.tls.enabled (not (include "castellan.tlsSecret" .)) -}}
@@ -63,12 +63,14 @@
 {{- end -}}
 
 {{- $managed := include "castellan.managedBrokerConfig" . | fromYaml -}}
-{{- range $key, $value := .Values.config -}}
+{{- range $source, $config := dict "config" .Values.config "controller.config" ((.Values.controller).config | default dict) -}}
+{{- range $key, $value := $config -}}
 {{- if or (hasKey $managed $key) (has $key (list "log.dir" "broker.id" "node.id" "process.roles" "ssl.client.auth")) -}}
-{{- fail (printf "config sets %s, which the chart manages. Remove it, and use the tls, sasl, acls, zones and external values" $key) -}}
+{{- fail (printf "%s sets %s, which the chart manages. Remove it, and use the tls, sasl, acls, zones and external values" $source $key) -}}
 {{- end -}}
 {{- if regexMatch "(password|secret|secret\\.key|master\\.key|jaas\\.config|keystore\\.key)$" $key -}}
-{{- fail (printf "config sets %s, which would be readable in the pod's manifest. Set it in extraEnv with a secretKeyRef" $key) -}}
+{{- fail (printf "%s sets %s, which would be readable in the pod's manifest. Set it in extraEnv with a secretKeyRef" $source $key) -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- $managed = include "castellan.managedZooKeeperConfig" . | fromYaml -}}

@@ -1,15 +1,16 @@
-{{- if and .Values.podDisruptionBudget.enabled (gt (int (include "castellan.brokerCount" .)) 1) -}}
+{{- include "castellan.forEachSet" (list . "castellan.disruptionBudget") -}}
+
+{{- define "castellan.disruptionBudget" -}}
+{{- if and .Values.podDisruptionBudget.enabled (gt .Set.replicas 1) -}}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ include "castellan.fullname" . }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "castellan.labels" . | nindent 4 }}
+{{ include "castellan.metadata" (list . .Set.name) }}
 spec:
-  # min.insync.replicas needs two of a partition's three replicas, and any two pods may share a partition.
+  # A quorum needs two of three voters, and min.insync.replicas two of three replicas. Any two brokers may share a partition.
   maxUnavailable: 1
   selector:
     matchLabels:
       {{- include "castellan.selectorLabels" . | nindent 6 }}
+{{- end }}
 {{- end }}

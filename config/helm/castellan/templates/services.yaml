@@ -21,15 +21,14 @@ spec:
     {{- if (.Values.schemaRegistry).enabled }}
     - {name: tcp-registry, port: 8081, targetPort: registry}
     {{- end }}
+{{- include "castellan.forEachSet" (list . "castellan.headlessService") -}}
+
+{{- define "castellan.headlessService" -}}
 ---
 # Gives each pod its DNS name.
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ $name }}-headless
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "castellan.labels" . | nindent 4 }}
+{{ include "castellan.metadata" (list . (print .Set.name "-headless")) }}
 spec:
   clusterIP: None
   # The members have to find each other, and the brokers to replicate, before they can be ready.
@@ -37,14 +36,17 @@ spec:
   selector:
     {{- include "castellan.selectorLabels" . | nindent 4 }}
   ports:
+    {{- if not .Controller }}
     - {name: tcp-kafka, port: 9092, targetPort: kafka}
     - {name: tcp-kafka-internal, port: 9093, targetPort: kafka-internal}
+    {{- end }}
     {{- with include "castellan.zookeeperPort" . }}
     - {name: tcp-zookeeper, port: {{ . }}, targetPort: zookeeper}
     {{- end }}
-    {{- if include "castellan.kraft" . }}
+    {{- if include "castellan.hasController" . }}
     - {name: tcp-controller, port: 9095, targetPort: controller}
-    {{- else }}
+    {{- else if not (include "castellan.kraft" .) }}
     - {name: tcp-quorum, port: 2888, targetPort: quorum}
     - {name: tcp-election, port: 3888, targetPort: election}
     {{- end }}
+{{- end }}

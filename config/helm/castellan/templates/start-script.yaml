@@ -7,6 +7,9 @@ metadata:
     {{- include "castellan.labels" . | nindent 4 }}
 data:
   broker-count: {{ include "castellan.brokerCount" . | quote }}
+  {{- if include "castellan.dedicatedControllers" . }}
+  dedicated-controllers: "true"
+  {{- end }}
   {{- if .Values.external.enabled }}
   external-addresses: {{ include "castellan.externalAddresses" (list . (include "castellan.brokerCount" .)) | quote }}
   {{- end }}

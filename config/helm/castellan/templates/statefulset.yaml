@@ -1,25 +1,27 @@
 {{- include "castellan.validate" . -}}
 {{- include "castellan.validateRollout" . -}}
+{{- include "castellan.validateControllers" . -}}
+{{- include "castellan.forEachSet" (list . "castellan.statefulSet") -}}
+
+{{- define "castellan.statefulSet" -}}
 {{- $wait := int (include "castellan.stopWaitSeconds" .) -}}
 {{- $shutdown := int .Values.terminationGracePeriodSeconds -}}
 {{- $name := include "castellan.fullname" . -}}
 {{- $secured := include "castellan.secured" . -}}
 {{- $metadata := include "castellan.metadataVolume" . -}}
+{{- $claims := include "castellan.volumes" . | fromYaml -}}
 {{- $secrets := dict -}}
 {{- if $secured }}{{ $_ := set $secrets "cluster" (include "castellan.clusterSecret" .) }}{{ end -}}
 {{- with include "castellan.tlsSecret" . }}{{ $_ := set $secrets "tls" . }}{{ end -}}
 {{- with .Values.sasl.existingSecret }}{{ $_ := set $secrets "kafka-users" . }}{{ end -}}
 {{- with .Values.zookeeper.existingSecret }}{{ $_ := set $secrets "zookeeper-users" . }}{{ end -}}
+---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels:
-    {{- include "castellan.labels" . | nindent 4 }}
+{{ include "castellan.metadata" (list . .Set.name) }}
 spec:
-  replicas: {{ include "castellan.brokerCount" . }}
-  serviceName: {{ $name }}-headless
+  replicas: {{ .Set.replicas }}
+  serviceName: {{ .Set.name }}-headless
   # A pod is ready only with a quorum, so the first pod must not be ready before the second is created.
   podManagementPolicy: Parallel
   updateStrategy:
@@ -27,14 +29,12 @@ spec:
   minReadySeconds: {{ int .Values.minReadySeconds }}
   selector:
     matchLabels:
-      {{- include "castellan.selectorLabels" . | nindent 6 }}
-      # A selector is immutable, so Kubernetes rejects a change of replicaCount.
-      castellan.io/ensemble-size: {{ int .Values.replicaCount | quote }}
+      {{- include "castellan.setSelector" . | nindent 6 }}
   template:
     metadata:
       labels:
         {{- include "castellan.labels" . | nindent 8 }}
-        castellan.io/ensemble-size: {{ int .Values.replicaCount | quote }}
+        {{- include "castellan.quorumLabels" . | nindent 8 }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -66,7 +66,7 @@ spec:
                 operator: In
                 values:
                   {{- range until (int .Values.replicaCount) }}
-                  - {{ $name }}-{{ . }}
+                  - {{ $.Set.name }}-{{ . }}
                   {{- end }}
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -96,17 +96,19 @@ spec:
           env:
             {{- include "castellan.env" . | nindent 12 }}
           ports:
+            {{- if not .Controller }}
             - {name: kafka, containerPort: 9092}
             - {name: kafka-internal, containerPort: 9093}
+            {{- end }}
             {{- if .Values.external.enabled }}
             - {name: kafka-external, containerPort: 9094}
             {{- end }}
             {{- with include "castellan.zookeeperPort" . }}
             - {name: zookeeper, containerPort: {{ . }}}
             {{- end }}
-            {{- if include "castellan.kraft" . }}
+            {{- if include "castellan.hasController" . }}
             - {name: controller, containerPort: 9095}
-            {{- else }}
+            {{- else if not (include "castellan.kraft" .) }}
             - {name: quorum, containerPort: 2888}
             - {name: election, containerPort: 3888}
             {{- end }}
@@ -166,11 +168,11 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
-        {{- if not .Values.persistence.enabled }}
-        - name: data
+        {{- range list "data" $metadata }}
+        {{- if not (hasKey $claims .) }}
+        - name: {{ . }}
           emptyDir: {}
-        - name: {{ $metadata }}
-          emptyDir: {}
+        {{- end }}
         {{- end }}
         - name: chart
           configMap:
@@ -196,9 +198,9 @@ spec:
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-  {{- if .Values.persistence.enabled }}
+  {{- if $claims }}
   volumeClaimTemplates:
-    {{- range $volume, $size := dict "data" .Values.persistence.size $metadata (get .Values.persistence (print $metadata "Size")) }}
+    {{- range $volume, $claim := $claims }}
     - metadata:
         name: {{ $volume }}
       spec:
@@ -208,6 +210,7 @@ spec:
         {{- end }}
         resources:
           requests:
-            storage: {{ $size | quote }}
+            storage: {{ $claim.size | quote }}
     {{- end }}
   {{- end }}
+{{- end }}
