@@ -404,7 +404,18 @@ public record ConsoleConfig(
    * if they are for another registry.
    */
   public @Nullable TlsSettings registryTls() {
-    HttpUrl url = registryUrl();
+    return clientTls(registryUrl(), "schema.registry.url", "schema.registry.");
+  }
+
+  /**
+   * Reads the client file's {@code ssl.*} keys. Returns null if there are none, or if its {@code
+   * amqp.url} does not name this management API.
+   */
+  public @Nullable TlsSettings amqpTls() {
+    return clientTls(amqpUrl(), "amqp.url", "");
+  }
+
+  private @Nullable TlsSettings clientTls(@Nullable HttpUrl url, String urlKey, String prefix) {
     String file = settings.getString(COMMAND_CONFIG);
     if (url == null || !url.secure() || file == null || !Files.isRegularFile(Path.of(file))) {
       return null;
@@ -413,12 +424,11 @@ public record ConsoleConfig(
     Map<String, String> keys = new TreeMap<>();
     client.forEach(
         (key, value) -> {
-          if (key.startsWith("schema.registry.ssl.")) {
-            keys.put(key.substring("schema.registry.".length()), value);
+          if (key.startsWith(prefix + "ssl.")) {
+            keys.put(key.substring(prefix.length()), value);
           }
         });
-    return keys.isEmpty()
-            || !client.getOrDefault("schema.registry.url", "").contains(url.authority())
+    return keys.isEmpty() || !client.getOrDefault(urlKey, "").contains(url.authority())
         ? null
         : KafkaClientSecurityConfig.readTls(keys);
   }

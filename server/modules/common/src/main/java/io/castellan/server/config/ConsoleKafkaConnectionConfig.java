@@ -27,6 +27,7 @@ public record ConsoleKafkaConnectionConfig(
     boolean restrictsAccess) {
 
   private static final String LISTENER_NAME = ConsoleConfig.PREFIX + "kafka.listener.name";
+  private static final String MECHANISMS = ConsoleConfig.PREFIX + "login.mechanisms";
 
   /** The mechanisms whose credentials can be typed into a login form, most preferred first. */
   private static final List<String> LOGIN_MECHANISMS =
@@ -69,8 +70,19 @@ public record ConsoleKafkaConnectionConfig(
     KafkaClientSecurityConfig configured =
         Objects.requireNonNullElse(
             ConsoleConfig.commandConfig(settings), KafkaClientSecurityConfig.NONE);
+    List<String> chosen = settings.getList(MECHANISMS);
+    if (!chosen.isEmpty() && configured.mechanism() == null) {
+      throw new ConfigException(
+          MECHANISMS + ": the client properties do not select SASL. Set security.protocol there");
+    }
     List<String> mechanisms =
-        LOGIN_MECHANISMS.stream().filter(name -> name.equals(configured.mechanism())).toList();
+        LOGIN_MECHANISMS.stream()
+            .filter(
+                name ->
+                    chosen.isEmpty()
+                        ? name.equals(configured.mechanism())
+                        : chosen.stream().anyMatch(name::equalsIgnoreCase))
+            .toList();
     return fromCommandConfig(settings, configured, null, bootstrapServers, mechanisms, true);
   }
 

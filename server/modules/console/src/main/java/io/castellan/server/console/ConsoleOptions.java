@@ -11,6 +11,7 @@ import io.castellan.server.config.ConsoleClusters;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.HttpUrl;
+import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
 import io.castellan.server.ops.schemas.RegistryConnection;
 import java.nio.file.Files;
@@ -227,6 +228,15 @@ public final class ConsoleOptions {
     if (clusters.put(pair[0], Path.of(pair[1])) != null) {
       throw new ConfigException("--cluster: two clusters are named " + pair[0]);
     }
+  }
+
+  @Option(
+      names = "--config",
+      order = 10,
+      paramLabel = "FILE",
+      description = "Read castellan.console.* keys from a file, such as those that are secret")
+  void readConfig(String file) {
+    entries.putAll(KafkaClientSecurityConfig.entries(Path.of(file)));
   }
 
   @Option(

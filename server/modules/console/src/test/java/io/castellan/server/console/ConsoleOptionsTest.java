@@ -1,5 +1,6 @@
 package io.castellan.server.console;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -35,6 +36,46 @@ class ConsoleOptionsTest {
     assertRejected("--bootstrap-server", "--bootstrap-server a:port");
     assertRejected("must be a URL such as", "--rabbitmq rabbit:15672");
     assertRejected("remove the credentials", "--rabbitmq http://guest:guest@rabbit:15672");
+  }
+
+  @Test
+  void readsKeysFromAFileThatLaterOptionsOverride(@TempDir Path directory) throws IOException {
+    Path file = directory.resolve("console.properties");
+    String options = "--zookeeper zk --config " + file;
+    assertRejected(file.toString(), options);
+    Files.writeString(file, "castellan.console.read.only=true");
+    assertTrue(parse(options).isReadOnly());
+    assertFalse(parse(options + " --override castellan.console.read.only=false").isReadOnly());
+    Files.writeString(file, "read.only=true");
+    assertRejected("read.only is not a console key", options);
+  }
+
+  @Test
+  void usersLogInWithAnyOfTheListedMechanisms(@TempDir Path directory) throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("client"), "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN");
+    String sasl = "--bootstrap-server a --command-config " + file;
+    String listed = " --override castellan.console.login.mechanisms=";
+
+    assertEquals(List.of("PLAIN"), requireNonNull(parse(sasl).kafka()).loginMechanisms());
+    assertEquals(
+        List.of("SCRAM-SHA-512", "PLAIN"),
+        requireNonNull(parse(sasl + listed + "PLAIN,SCRAM-SHA-512").kafka()).loginMechanisms());
+    assertRejected("login.mechanisms", sasl + listed + "GSSAPI");
+    assertRejected("do not select SASL", "--bootstrap-server a" + listed + "PLAIN");
+  }
+
+  @Test
+  void clientFilesStoresApplyOnlyToItsOwnManagementApi(@TempDir Path directory) throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("client"),
+            "amqp.url=https://own:15671\nssl.truststore.location=ca.p12");
+    String options = "--command-config " + file + " --rabbitmq ";
+
+    assertTrue(requireNonNull(parse(options + "https://own:15671").amqpTls()).trust().isGiven());
+    assertNull(parse(options + "https://other:15671").amqpTls());
   }
 
   @Test

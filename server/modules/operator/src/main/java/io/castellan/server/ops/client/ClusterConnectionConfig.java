@@ -39,7 +39,7 @@ public record ClusterConnectionConfig(
     HttpUrl url = config.amqpUrl();
     return url == null
         ? Objects.requireNonNull(servers.managementApi())
-        : new RemoteManagementApi(url);
+        : new RemoteManagementApi(url, config);
   }
 
   /** Returns whether a schema registry is known. */

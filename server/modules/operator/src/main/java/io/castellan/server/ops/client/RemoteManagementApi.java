@@ -1,9 +1,13 @@
 package io.castellan.server.ops.client;
 
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HttpUrl;
+import io.castellan.server.config.TlsSettings;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.HttpApi;
+import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Map;
@@ -11,7 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The management API of another process, RabbitMQ or Castellan. */
-record RemoteManagementApi(HttpUrl url) implements HttpApi {
+record RemoteManagementApi(HttpUrl url, ConsoleConfig config) implements HttpApi {
   private static final long TIMEOUT_MS = 30_000;
   private static final int MAX_RESPONSE_BYTES = 16 << 20;
 
@@ -25,7 +29,7 @@ record RemoteManagementApi(HttpUrl url) implements HttpApi {
     }
     String target = url.target().replaceFirst("(/api)?/?$", "") + request.target();
     BlockingHttpClient.Response response;
-    try (var http = new BlockingHttpClient(null, TIMEOUT_MS, MAX_RESPONSE_BYTES)) {
+    try (var http = new BlockingHttpClient(tls(), TIMEOUT_MS, MAX_RESPONSE_BYTES)) {
       response =
           http.send(
               request.method(),
@@ -33,13 +37,18 @@ record RemoteManagementApi(HttpUrl url) implements HttpApi {
               target,
               Map.of("Authorization", request.authorization(), "Content-Type", "application/json"),
               request.body().isEmpty() ? null : request.body());
-    } catch (IOException e) {
+    } catch (IOException | ConfigException e) {
       throw new IOException(url + ": " + e.getMessage(), e);
     }
     if (response.body() == null) {
       throw new IOException("the response is larger than " + (MAX_RESPONSE_BYTES >> 20) + " MiB");
     }
     return new Response(response.status(), response.body());
+  }
+
+  private @Nullable TlsContext tls() {
+    TlsSettings settings = config.amqpTls();
+    return settings == null ? null : TlsContext.open(settings);
   }
 
   private static boolean isGuest(Request request) {
