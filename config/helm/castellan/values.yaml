@@ -82,6 +82,106 @@ acls:
   # Principals that need no ACL, such as User:admin.
   superUsers: []
 
+# The web console, in a pod of its own, on port 8048 of the Service NAME-console. It needs sasl: everyone logs in as a Kafka user, and has
+# that user's rights.
+console:
+  enabled: false
+  readOnly: false
+  # The Kafka user with which the console collects history and reads the ACLs. It needs Describe on the cluster, all topics and all
+  # groups, and no visitor acts as it. Without one there are no charts, and with acls only those who may describe the cluster get in.
+  username: ""
+  # For a SCRAM user, a Secret that has the password under the user's name. By default it is a PLAIN user of sasl.existingSecret.
+  existingSecret: ""
+  # Host names that browsers may use, besides localhost, the Service's and ingress.hostname.
+  allowedHosts: []
+  # Further castellan.console.* keys. Those that are secret go into the key console.properties of the Secret configSecret.
+  config: {}
+  configSecret: ""
+  # A PersistentVolumeClaim for the history, which otherwise ends with the pod.
+  existingClaim: ""
+  # The pod serves HTTPS, with the brokers' certificate. Most ingress controllers need an annotation for that.
+  tls:
+    enabled: false
+  service:
+    # ClusterIP, NodePort or LoadBalancer.
+    type: ClusterIP
+    annotations: {}
+  ingress:
+    enabled: false
+    hostname: ""
+    ingressClassName: ""
+    annotations: {}
+    # Turn it off only if a load balancer ends TLS. The certificate is in existingSecret, by default HOSTNAME-tls.
+    tls: true
+    existingSecret: ""
+  # The heap is half of the memory limit.
+  resources:
+    requests: {cpu: 50m, memory: 512Mi}
+    limits: {memory: 512Mi}
+  jvmOptions: ""
+  podAnnotations: {}
+  affinity: {}
+  # These three default to the brokers'.
+  nodeSelector: {}
+  tolerations: []
+  serviceAccountName: ""
+
+# Every broker and controller serves /metrics, without TLS or a login, behind the Service NAME-metrics. Turning it on restarts them.
+metrics:
+  enabled: false
+  port: 9404
+  # The label "job" that the ServiceMonitor sets, and that the rules and the dashboard select. The default is castellan/NAMESPACE/NAME.
+  jobName: ""
+  service:
+    annotations: {}
+  # Give each of the next three the labels that your Prometheus or Grafana selects. The default namespace is the release's.
+  serviceMonitor:
+    enabled: false
+    namespace: ""
+    labels: {}
+    # Both are in seconds or minutes. The default timeout is Prometheus's.
+    interval: 30s
+    scrapeTimeout: ""
+    relabelings: []
+    metricRelabelings: []
+  prometheusRule:
+    enabled: false
+    namespace: ""
+    labels: {}
+    # Labels of the chart's alerts, such as "team: streaming".
+    alertLabels: {}
+    # The names of alerts to leave out, and rule groups of your own.
+    disabledAlerts: []
+    groups: []
+  # A ConfigMap for Grafana's sidecar.
+  dashboard:
+    enabled: false
+    namespace: ""
+    labels: {grafana_dashboard: "1"}
+    annotations: {}
+
+# Only the release's servers, hooks and jobs reach the internal ports. Each "from" is a list of NetworkPolicy peers, such as
+# [{namespaceSelector: {matchLabels: {team: shop}}}]. An empty one admits everyone.
+networkPolicy:
+  enabled: false
+  # Kafka, ZooKeeper, AMQP and the schema registry. The console and this namespace's pods with the label NAME-client=true are always
+  # admitted. With allowExternal=false, an empty list admits only those.
+  clients: {from: []}
+  allowExternal: true
+  # The external listener, the metrics port and the console.
+  external: {from: []}
+  metrics: {from: []}
+  console: {from: []}
+  # Further ingress rules of the brokers and controllers, as for JMX.
+  extraIngress: []
+  # If false, the release's pods reach only its servers, DNS, the API server and what the rules in extraEgress allow.
+  allowExternalEgress: true
+  extraEgress: []
+  # The endpoints of the Service "kubernetes". An empty "to" allows these ports of any address.
+  apiServer:
+    ports: [443, 6443, 8443]
+    to: []
+
 # With tls or sasl, the nodes authenticate to each other with the key "password" of this Secret. If it is empty, the chart generates
 # one. Set it if you render the chart without access to the cluster (helm template, Argo CD), or each render has a new password.
 clusterSecret: ""

@@ -35,6 +35,9 @@ spec:
       labels:
         {{- include "castellan.labels" . | nindent 8 }}
         {{- include "castellan.quorumLabels" . | nindent 8 }}
+        {{- if include "castellan.metricsPort" . }}
+        castellan.io/metrics: {{ $name | quote }}
+        {{- end }}
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -117,6 +120,9 @@ spec:
             {{- end }}
             {{- if (.Values.schemaRegistry).enabled }}
             - {name: registry, containerPort: 8081}
+            {{- end }}
+            {{- with include "castellan.metricsPort" . }}
+            - {name: metrics, containerPort: {{ . }}}
             {{- end }}
           # Rolling updates and the disruption budget stop the next pod when this passes, so it waits for the ISRs.
           readinessProbe:
