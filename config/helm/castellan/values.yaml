@@ -208,9 +208,15 @@ persistence:
   enabled: true
   # The default is the cluster's default storage class.
   storageClass: ""
+  # An upgrade can raise the sizes if the storage class has allowVolumeExpansion.
   size: 20Gi
   zookeeperSize: 2Gi
   metadataSize: 4Gi
+  # The hook that grows the volumes. While it runs, it has a Role for the release's claims and StatefulSets.
+  resize:
+    # The default is rollout.rbac.
+    enabled: null
+    resources: {}
 
 # The heap is 40% of the memory limit.
 resources:

@@ -28,6 +28,7 @@
 {{- end -}}
 
 {{- $names := list (print "*." (include "castellan.podDomain" .)) -}}
+{{- if include "castellan.dedicatedControllers" . }}{{ $names = append $names (print "*." (include "castellan.controllerDomain" .)) }}{{ end -}}
 {{- $services := list $name (print $name "-headless") -}}
 {{- if ((.Values.console).tls).enabled }}{{ $services = append $services (print $name "-console") }}{{ end -}}
 {{- range $services -}}
