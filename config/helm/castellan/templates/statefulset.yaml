@@ -144,7 +144,7 @@ spec:
             preStop:
               exec:
                 # Process 1's output is the pod's log.
-                command: [bash, -c, "exec castellan-rollout stop {{ $wait }} {{ $shutdown }} > >(cat >/proc/1/fd/1 || cat) 2>&1"]
+                command: [bash, -c, "exec &>/proc/1/fd/1; exec castellan-rollout stop {{ $wait }} {{ $shutdown }}"]
           {{- end }}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
