@@ -1,6 +1,6 @@
 name: CI
 
-# A push or a pull request runs .ci/run. The schedule and a manual start run the full matrix, in parts.
+# A push or a pull request runs .ci/run. The schedule and a manual start run the full matrix, in parts, and the Helm chart on kind.
 on:
   push:
     branches: [main]
@@ -82,3 +82,28 @@ jobs:
             compat-tests/target/console-screenshots
             /tmp/castellan-*/**/*.log
             /tmp/junit*/**/*.log
+
+  kind:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    # This runner has Docker, kind, kubectl, Helm and Maven.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The tests start from earlier releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: exec .ci/kind -Dcastellan.matrix=full
+      - uses: actions/upload-artifact@v4
+        if: failure() || cancelled()
+        with:
+          name: test-reports-kind
+          path: |
+            compat-tests/target/kube
+            compat-tests/target/surefire-reports

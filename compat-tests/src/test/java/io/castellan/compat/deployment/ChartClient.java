@@ -1,5 +1,8 @@
 package io.castellan.compat.deployment;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +42,11 @@ record ChartClient(ClientPod pod, Map<String, String> settings) {
   /** Returns all values of a topic, one partition after another. */
   List<String> consume(String topic) {
     return call("consume", topic).lines().toList();
+  }
+
+  void assertCannotRead(String topic, String exception) {
+    String error = assertThrows(IllegalStateException.class, () -> consume(topic)).toString();
+    assertTrue(error.contains(exception), error);
   }
 
   /** Returns "ID HOST:PORT RACK" for each broker, by id. */

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the Helm chart with {@code helm lint} and {@code helm template}. {@link HelmChartPodsTest}
- * runs the resulting pods.
+ * Tests the Helm chart with {@code helm lint} and {@code helm template}. The tests {@link
+ * OnKubernetes} run the resulting pods.
  */
 class HelmChartTest {
   private static final String SECURED =

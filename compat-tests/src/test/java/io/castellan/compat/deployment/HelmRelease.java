@@ -1,5 +1,6 @@
 package io.castellan.compat.deployment;
 
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ReleasedCastellanBuild;
@@ -62,6 +63,10 @@ final class HelmRelease {
     return imageProperty("castellan.kube.image");
   }
 
+  static String releasedImage() {
+    return imageProperty("castellan.kube.released.image");
+  }
+
   String name() {
     return name;
   }
@@ -78,13 +83,13 @@ final class HelmRelease {
 
   /** Installs the last release's chart and image, and waits until they have settled. */
   void installReleased(String... values) {
-    Path chart = RenderedHelmChart.export(ReleasedCastellanBuild.LAST, namespace.directory());
-    helm(
-            "install",
-            chart,
-            SMALL + imageValues(imageProperty("castellan.kube.released.image")),
-            values)
-        .output();
+    installReleased(ReleasedCastellanBuild.LAST, values);
+  }
+
+  /** Installs an earlier chart with the last release's image. */
+  void installReleased(ReleasedCastellanBuild chartRelease, String... values) {
+    Path chart = RenderedHelmChart.export(chartRelease, namespace.directory());
+    helm("install", chart, SMALL + imageValues(releasedImage()), values).output();
     awaitSettled();
   }
 
@@ -108,6 +113,13 @@ final class HelmRelease {
   ExternalCommand rollbackCommand(int revision) {
     namespace.log("rollback " + revision);
     return namespace.helm("rollback", name, Integer.toString(revision));
+  }
+
+  void assertDrainCheckRefuses(ExternalCommand change, String reason) {
+    ExternalCommand.Result result = change.run();
+    assertNotEquals(0, result.exitCode(), result.out());
+    String log = namespace.kubectl("logs", "job/" + name + "-is-drained").run().out();
+    assertTrue(log.contains(reason), result.err() + log);
   }
 
   /** Waits until each StatefulSet has exactly its pods, and those are up to date and ready. */
@@ -190,6 +202,7 @@ final class HelmRelease {
 
   /** Returns a "castellan" command in the first pod, with the nodes' login if there is one. */
   ExternalCommand castellan(String... arguments) {
+    namespace.log("castellan " + List.of(arguments));
     ExternalCommand command = exec(0, "castellan").with(arguments);
     YamlNode values = values();
     return isEnabled(values, "tls") || isEnabled(values, "sasl")

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * and network namespaces.
  */
 final class LinuxNamespaceContainer {
-  static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private static final Path RUN_SCRIPT =
       CastellanProcessLauncher.home()
@@ -82,17 +82,13 @@ final class LinuxNamespaceContainer {
     return exec().with(test.subList(1, test.size()));
   }
 
-  void awaitHealthy() {
-    awaitProbe(healthCheck());
-  }
-
   /**
-   * Waits until a health probe passes. It first waits for the "ready" log line, because polling the
-   * log is far cheaper than running the probe repeatedly.
+   * Waits until the health check passes. It first waits for the "ready" log line, because polling
+   * the log is far cheaper than running the probe repeatedly.
    */
-  void awaitProbe(ExternalCommand probe) {
+  void awaitHealthy() {
     await("the server to start", () -> log().contains("Castellan is ready"));
-    await("the probe to pass", probe::succeeds);
+    await("the probe to pass", healthCheck()::succeeds);
   }
 
   /**

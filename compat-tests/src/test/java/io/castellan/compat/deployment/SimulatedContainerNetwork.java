@@ -14,9 +14,9 @@ import java.util.UUID;
 
 /**
  * A simulated container network: Linux network namespaces that are connected by a bridge and have
- * no route to the outside. The bridge has its own namespace, which acts as the container host or
- * Kubernetes node. Clients run in that namespace, and container ports are published there. A shared
- * hosts file replaces DNS.
+ * no route to the outside. The bridge has its own namespace, which acts as the container host.
+ * Clients run in that namespace, and container ports are published there. A shared hosts file
+ * replaces DNS.
  */
 public final class SimulatedContainerNetwork implements AutoCloseable {
   public static final String HOST_ADDRESS = "192.0.2.1";
