@@ -71,10 +71,6 @@ castellan.schema.registry.allow.anonymous: {{ empty (include "castellan.authenti
 listener.name.registry.ssl.client.auth: {{ .Values.tls.clientAuth }}
 {{- end }}
 {{- end }}
-{{- with include "castellan.metricsPort" . }}
-castellan.console.listener: ":{{ . }}"
-castellan.console.ui.enabled: false
-{{- end }}
 {{- if .Values.acls.enabled }}
 authorizer.class.name: {{ if $kraft }}org.apache.kafka.metadata.authorizer.StandardAuthorizer{{ else }}kafka.security.authorizer.AclAuthorizer{{ end }}
 super.users: {{ prepend .Values.acls.superUsers "User:castellan-node" | join ";" | quote }}
@@ -249,6 +245,12 @@ rabbitmq.conf: |
   valueFrom:
     secretKeyRef: {name: {{ $.Values.amqp.existingSecret | quote }}, key: {{ $key }}}
 {{- end }}
+{{- end }}
+{{- with include "castellan.metricsPort" . }}
+- name: CASTELLAN_CONSOLE_LISTENER
+  value: ":{{ . }}"
+- name: CASTELLAN_CONSOLE_UI_ENABLED
+  value: "false"
 {{- end }}
 {{- with .Values.extraEnv }}
 {{ toYaml . }}

@@ -98,8 +98,8 @@ rules:
 {{- if or (has (atoi .) (list 2181 2281 2888 3888 5671 5672 8081 9092 9093 9094 9095 15671 15672 25672)) (regexMatch (printf `[=:]%s\b` .) $.Values.jvmOptions) -}}
 {{- fail (printf "metrics.port is %s, which the servers or jvmOptions use. Choose another" .) -}}
 {{- end -}}
-{{- if regexMatch "(?i)castellan.console.(listener|ui.enabled|ssl|alert)" (toJson (list $.Values.config $.Values.zookeeper.config $.Values.extraEnv)) -}}
-{{- fail "metrics.enabled uses the pods' console listener, which config or extraEnv configures too. Remove those castellan.console keys, and use console.enabled" -}}
+{{- if regexMatch "(?i)castellan.console.(listener|ui.enabled|ssl|alert)" (toJson (list $.Values.zookeeper.config $.Values.extraEnv ($.Values.controller).extraEnv)) -}}
+{{- fail "metrics.enabled uses the pods' console listener, which extraEnv or zookeeper.config configures too. Remove the console's settings there, and use console.enabled" -}}
 {{- end -}}
 {{- end -}}
 {{- $seconds := dict "interval" 30 "scrapeTimeout" 0 -}}
