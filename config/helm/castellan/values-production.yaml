@@ -1,0 +1,79 @@
+# A secured cluster for production. Copy this file, and change the names that are marked. It needs cert-manager, the Prometheus Operator
+# and an ingress controller. docs/kubernetes-production.md has the commands, which also create its Secrets.
+
+# Three brokers, and three controllers of their own. Neither kraft nor replicaCount can be changed later.
+replicaCount: 3
+brokerCount: 3
+kraft:
+  enabled: true
+  dedicatedControllers: true
+
+config:
+  auto.create.topics.enable: false
+persistence:
+  size: 100Gi
+resources:
+  requests: {cpu: 1, memory: 4Gi}
+  limits: {memory: 4Gi}
+controller:
+  resources:
+    requests: {cpu: 250m, memory: 1Gi}
+    limits: {memory: 1Gi}
+
+tls:
+  enabled: true
+  # The chart creates a CA. For yours, add issuerRef: {name: company-ca, kind: ClusterIssuer}.
+  certManager:
+    enabled: true
+sasl:
+  enabled: true
+  existingSecret: castellan-users
+acls:
+  enabled: true
+  superUsers: [User:admin]
+clusterSecret: castellan-nodes
+
+schemaRegistry:
+  enabled: true
+amqp:
+  enabled: true
+  existingSecret: castellan-amqp-user
+
+console:
+  enabled: true
+  username: console
+  tls:
+    enabled: true
+  ingress:
+    enabled: true
+    hostname: kafka.example.org # Change it.
+    ingressClassName: nginx # Change it, and the annotation that makes your controller use HTTPS to the pod.
+    annotations:
+      nginx.ingress.kubernetes.io/backend-protocol: HTTPS
+      cert-manager.io/cluster-issuer: letsencrypt # Change it to an issuer that your browsers trust.
+
+metrics:
+  enabled: true
+  serviceMonitor:
+    enabled: true
+    labels: {release: kube-prometheus-stack} # Change it to what your Prometheus selects.
+  prometheusRule:
+    enabled: true
+    labels: {release: kube-prometheus-stack} # Likewise.
+  dashboard:
+    enabled: true
+
+networkPolicy:
+  enabled: true
+  clients:
+    from:
+      - namespaceSelector:
+          matchLabels: {castellan-client: "true"}
+  metrics:
+    from:
+      - namespaceSelector:
+          matchLabels: {kubernetes.io/metadata.name: monitoring} # Change it to Prometheus's namespace.
+  console:
+    from:
+      - namespaceSelector:
+          matchLabels: {kubernetes.io/metadata.name: ingress-nginx} # Change it to the ingress controller's namespace.
