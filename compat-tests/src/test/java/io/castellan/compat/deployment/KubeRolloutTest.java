@@ -1,0 +1,115 @@
+package io.castellan.compat.deployment;
+
+import static io.castellan.compat.deployment.HelmRelease.AMQP;
+import static io.castellan.compat.deployment.HelmRelease.mode;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Planned stops beside a pod that is unwell. */
+@OnKubernetes
+class KubeRolloutTest {
+  private static final String WAITS = "waits before it stops: cannot stop now";
+
+  /** Kubernetes does not try to pull a name with capitals. */
+  private static final String BAD_IMAGE = "Invalid";
+
+  @RegisterExtension final KubeNamespace namespace = new KubeNamespace();
+  private final HelmRelease release = namespace.release("castellan");
+
+  @ParameterizedTest(name = "kraft={0}")
+  @ValueSource(booleans = {false, true})
+  void noPlannedStopCostsAvailability(boolean kraft) {
+    release.install(mode(kraft), AMQP);
+    ChartLoad load = release.startLoad();
+
+    evictBesideAFrozenPod(load);
+    upgradeBesideAMissingPod(load);
+
+    breakPod(1);
+    release.rollback(1);
+    load.assertNoOutage();
+    load.verify();
+  }
+
+  /** The disruption budget does not know of the fault yet. */
+  private void evictBesideAFrozenPod(ChartLoad load) {
+    String evicted = release.containerIds().get(1);
+    release.freeze(0);
+    release.evict(1).output();
+    release.awaitLog(1, WAITS);
+    assertEquals(evicted, release.containerIds().get(1));
+    release.thaw(0);
+    release.awaitSettled();
+    load.awaitProgress();
+    load.longestPause(); // The frozen pod's clients have waited for it.
+  }
+
+  private void upgradeBesideAMissingPod(ChartLoad load) {
+    namespace.kubectl("create", "quota", "no-pods", "--hard=pods=0").output();
+    namespace.kubectl("delete", "pod", release.pod(0)).output();
+    release.awaitReady(1, 2);
+    Map<Integer, String> running = release.containerIds();
+    assertTrue(release.evict(1).run().err().contains("disruption budget"));
+
+    release.upgradeCommand("podAnnotations: {restart: once}").output();
+    release.awaitLog(2, WAITS);
+    load.verify();
+    assertEquals(running, release.containerIds());
+
+    namespace.kubectl("delete", "quota", "no-pods").output();
+    release.awaitSettled();
+    load.assertNoOutage();
+  }
+
+  @Test
+  void upgradeStartsAClusterThatIsDownAndOnlyAllPodsStopTogether() {
+    release.installCommand(mode(true), "image: {repository: " + BAD_IMAGE + "}").output();
+    KubeNamespace.await("the pods", () -> release.pods().size() == 3);
+    release.upgrade();
+    release.client().produce("events", "a");
+
+    namespace.kubectl("delete", "pod", release.pod(0), release.pod(1), "--wait=false").output();
+    KubeNamespace.await("one to wait", () -> (release.log(0) + release.log(1)).contains(WAITS));
+    release.awaitSettled();
+
+    String brokers = "--selector=app.kubernetes.io/name=castellan";
+    namespace.kubectl("delete", "pods", brokers, "--timeout=90s").output();
+    release.awaitSettled();
+    assertEquals(List.of("a"), release.client().consume("events"));
+
+    breakPod(0);
+    namespace.helm("uninstall", release.name()).output();
+    KubeNamespace.await("the pods to stop", () -> release.pods().isEmpty());
+  }
+
+  @Test
+  void lastReleaseWithABrokenPodIsUpgradedAsTheRefusalSays() {
+    release.installReleased(mode(true));
+    ChartLoad load = release.startLoad();
+    breakPod(0);
+    String refusal = release.upgradeCommand().run().err();
+    assertTrue(refusal.contains("--set rollout.manual=true, and delete castellan-0"), refusal);
+
+    release.upgradeCommand("rollout: {manual: true}").output();
+    namespace.kubectl("delete", "pod", release.pod(0)).output();
+    release.awaitReady(0, 1, 2);
+    release.upgrade("rollout: {manual: false}");
+    load.assertNoOutage();
+    load.verify();
+  }
+
+  /** Keeps a pod down until it is replaced. */
+  private void breakPod(int ordinal) {
+    namespace
+        .kubectl("set", "image", "pod/" + release.pod(ordinal), "castellan=" + BAD_IMAGE)
+        .output();
+    KubeNamespace.await("the pod to fail", () -> !release.ready().contains(ordinal));
+  }
+}
