@@ -48,6 +48,10 @@
       <artifactId>jackson-databind</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.yaml</groupId>
+      <artifactId>snakeyaml</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-common</artifactId>
       <version>${project.version}</version>

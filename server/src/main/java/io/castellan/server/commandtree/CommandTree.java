@@ -12,6 +12,7 @@ import io.castellan.server.command.GroupCommand;
 import io.castellan.server.command.HealthCommand;
 import io.castellan.server.command.LagCommand;
 import io.castellan.server.command.ProfileCommand;
+import io.castellan.server.command.ProvisionCommand;
 import io.castellan.server.command.TopicCommand;
 import io.castellan.server.command.UserCommand;
 import io.castellan.server.command.records.ConsumeCommand;
@@ -28,6 +29,7 @@ import io.castellan.server.kafka.tier.s3.S3Config;
 import io.castellan.server.kafka.tier.s3.S3Store;
 import io.castellan.server.migrate.MigrateOptions;
 import io.castellan.server.ops.OperationException;
+import io.castellan.server.smoketest.SmokeTestCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -61,10 +63,12 @@ public final class CommandTree {
           "lag",
           "user",
           "acl",
+          "provision",
           "produce",
           "consume",
           "schema",
           "health",
+          "smoke-test",
           "bundle",
           "init",
           "rebalance",
@@ -93,10 +97,12 @@ public final class CommandTree {
       case "lag" -> new LagCommand();
       case "user" -> new UserCommand();
       case "acl" -> new AclCommand();
+      case "provision" -> new ProvisionCommand();
       case "produce" -> new ProduceCommand();
       case "consume" -> new ConsumeCommand();
       case "schema" -> new SchemaCommand();
       case "health" -> new HealthCommand();
+      case "smoke-test" -> new SmokeTestCommand();
       case "bundle" -> new BundleCommand();
       case "init" -> new InitCommand();
       case "rebalance" -> new BalanceOptions();

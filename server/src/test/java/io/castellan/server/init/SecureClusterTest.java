@@ -189,6 +189,33 @@ class SecureClusterTest {
   }
 
   @Test
+  void theSmokeTestNamesWhatFailsAndLeavesNothing() throws Exception {
+    String test =
+        "smoke-test --profile prod --schema-registry https://%1$s:%2$s --amqp-uri amqps://%1$s:%3$s "
+            .formatted(HOST, port(1, Port.REGISTRY), port(2, Port.AMQP));
+    assertLinesMatch(
+        Stream.of("Kafka: ok.*", "AMQP: ok.*", "Schema registry: ok.*"),
+        castellan("", test + "--wait 60").lines());
+    CommandRun broken = run("", test + "--vhost missing");
+    assertEquals(1, broken.exitCode());
+    assertLinesMatch(
+        Stream.of("Kafka: ok.*", "AMQP: FAILED.*missing.*", "Schema registry: ok.*"),
+        broken.out().lines());
+
+    for (var list :
+        List.of(
+            call(
+                port(1, Port.REGISTRY), "GET /subjects?deleted=true", "admin:" + password("admin")),
+            call(port(2, Port.MANAGEMENT), "GET /api/queues", "admin:" + password("admin-amqp")))) {
+      assertTrue(list.isSuccess() && !list.toString().contains("smoke"), list::toString);
+    }
+    try (Admin admin = Admin.create(properties("prod/admin.properties"))) {
+      assertTrue(
+          admin.listTopics().names().get().stream().noneMatch(name -> name.contains("smoke")));
+    }
+  }
+
+  @Test
   void aLockoutIsAnnouncedAndCanBeUndoneWithANodesLogin() throws Exception {
     for (String verb : List.of("alter --password-stdin", "delete")) {
       for (String user : List.of("admin", "castellan-node")) {

@@ -33,18 +33,24 @@ public final class PasswordOptions {
 
   /** Returns the password without its line break. Without an option, it asks on the terminal. */
   public String read(Terminal terminal, String user) throws IOException {
-    String password;
     if (file != null && stdin) {
       throw new ConfigException("Give either --password-file or --password-stdin");
     } else if (file != null) {
-      try (InputStream in = Files.newInputStream(file)) {
-        password = line(in);
-      } catch (IOException e) { // Its message has the name, which may be the password itself.
-        throw new ConfigException("The file of --password-file does not exist or cannot be read");
-      }
-    } else {
-      password = stdin && !terminal.interactive() ? line(terminal.in()) : ask(terminal, user);
+      return read(file, "The file of --password-file");
     }
+    return checked(stdin && !terminal.interactive() ? line(terminal.in()) : ask(terminal, user));
+  }
+
+  /** Returns the password in a file, which an error calls by the description. */
+  public static String read(Path file, String description) {
+    try (InputStream in = Files.newInputStream(file)) {
+      return checked(line(in));
+    } catch (IOException e) { // Its message has the name, which may be the password itself.
+      throw new ConfigException(description + " does not exist or cannot be read");
+    }
+  }
+
+  private static String checked(String password) {
     if (!password.matches("[^\\r\\n\\x00\\ufffd]+")) {
       throw new ConfigException("The password must be one line of UTF-8 text, and not empty");
     }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import io.castellan.server.cli.ClusterOptions;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandAction;
+import io.castellan.server.cli.DurationOption;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ClientProperties;
@@ -51,7 +52,6 @@ import picocli.CommandLine.Option;
 public final class HealthCommand implements CommandAction {
   private static final long PAUSE_MS = 1_000;
   private static final Pattern NODE = Pattern.compile("(?:(broker|zookeeper):)?(\\d{1,10})");
-  private static final Pattern DURATION = Pattern.compile("([1-9]\\d{0,8})(ms|[smh]?)");
 
   @Mixin ClusterOptions cluster = new ClusterOptions();
 
@@ -200,8 +200,8 @@ public final class HealthCommand implements CommandAction {
       Function<String, T> unknown,
       Function<T, String> obstacle)
       throws IOException, InterruptedException {
-    long timeoutMs = millis("--timeout", timeout);
-    long deadlineMs = Clock.SYSTEM.monotonicMs() + (wait == null ? 0 : millis("--wait", wait));
+    long timeoutMs = DurationOption.millis("--timeout", timeout);
+    long deadlineMs = Clock.SYSTEM.monotonicMs() + DurationOption.millis("--wait", wait);
     for (String shown = ""; ; ) {
       T result;
       try {
@@ -223,15 +223,6 @@ public final class HealthCommand implements CommandAction {
       }
       TimeUnit.MILLISECONDS.sleep(Math.min(PAUSE_MS, leftMs));
     }
-  }
-
-  private static long millis(String option, String text) {
-    Matcher parts = DURATION.matcher(text);
-    if (!parts.matches()) {
-      throw new ConfigException(option + " takes a duration such as 30s, 5m or 1h, not " + text);
-    }
-    return Long.parseLong(parts.group(1))
-        * Map.of("ms", 1, "m", 60_000, "h", 3_600_000).getOrDefault(parts.group(2), 1_000);
   }
 
   private static String obstacle(HealthReport report) {

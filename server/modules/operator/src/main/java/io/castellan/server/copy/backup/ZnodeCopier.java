@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.config.ConfigTable;
-import io.castellan.server.config.Settings;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
@@ -21,10 +19,8 @@ import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.zkclient.BlockingZkCalls;
 import io.castellan.server.zkclient.ZkClient;
-import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
-import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkMultiOperation;
-import io.castellan.server.zkclient.ZkSessionEventListener;
+import io.castellan.server.zkclient.ZkToolConfig;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Acl;
@@ -64,7 +60,6 @@ public final class ZnodeCopier {
   private static final Pattern BROKER_STARTS = Pattern.compile(".*/cluster/castellan_starts_\\d+");
 
   private static final Pattern SEQUENTIAL = Pattern.compile("(?s).*(\\d{10})");
-  private static final int MAX_RESPONSE_BYTES = 64 << 20;
 
   /** Each may have a megabyte. */
   private static final int ZNODES_IN_FLIGHT = 64;
@@ -88,28 +83,9 @@ public final class ZnodeCopier {
   private final List<String> kafkaRoots = new ArrayList<>();
 
   ZnodeCopier(String address, Map<String, String> config, CopyContext context) {
-    Map<String, String> keys = new HashMap<>(config);
-    keys.keySet().removeIf(key -> !key.startsWith("zookeeper."));
-    keys.put("zookeeper.connect", address);
-    String digest = keys.remove("zookeeper.digest");
-    ZooKeeperConnect connect = ZooKeeperConnect.of(Settings.of(ConfigTable.broker(), keys));
-    ZkClientSettings settings =
-        new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
-            .withLogin(ZkClientSaslLoginLoader.find())
-            .withMaxReceivedBytes(MAX_RESPONSE_BYTES)
-            .withIdentities(
-                digest == null
-                    ? List.of()
-                    : List.of(new ZkClientSettings.Identity("digest", digest.getBytes(UTF_8))));
-    zk =
-        context
-            .resources()
-            .add(
-                ZkClient.start(
-                    BlockingZkCalls.servers(connect, context.transport()),
-                    settings,
-                    Runnable::run,
-                    ZkSessionEventListener.IGNORE));
+    var tool = new ZkToolConfig(address, config);
+    ZooKeeperConnect connect = tool.connect();
+    zk = context.resources().add(tool.start(context.transport()));
     calls = new BlockingZkCalls(connect.connectionTimeoutMs(), ZnodeCopier::failure);
     report = context.report();
     hasChroot = !connect.chroot().isEmpty();

@@ -110,7 +110,8 @@ public record AclOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
     await(acls, false);
   }
 
-  private void await(List<AclBinding> acls, boolean exist) {
+  /** Waits until the brokers show all these ACLs, or none. */
+  public void await(List<AclBinding> acls, boolean exist) {
     var names = acls.stream().map(AclBinding::resourceName).distinct().toList();
     barrier.await(
         AclCalls.describe(null, names.size() == 1 ? names.get(0) : null),

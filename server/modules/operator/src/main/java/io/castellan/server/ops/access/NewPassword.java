@@ -15,7 +15,7 @@ public record NewPassword(
   // Apache Kafka's limits on SCRAM iterations. They apply here too, because the client salts the
   // password.
   static final int MIN_ITERATIONS = 4_096;
-  private static final int MAX_ITERATIONS = 16_384;
+  public static final int MAX_ITERATIONS = 16_384;
 
   private static final int MAX_PASSWORD_LENGTH = 1_000;
 
