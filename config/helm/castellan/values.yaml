@@ -242,6 +242,87 @@ rollout:
 podDisruptionBudget:
   enabled: true
 
+# A Job that runs "castellan provision" after each installation and upgrade. What you remove from the lists stays in the cluster.
+provisioning:
+  enabled: false
+  # Such as {name: orders, partitions: 6, replicationFactor: 3, config: {retention.ms: 7d}}. Only the name is required.
+  topics: []
+  # SCRAM users, such as {name: billing, existingSecret: billing-login, passwordKey: password, iterations: 4096}. The last two are defaults.
+  users: []
+  # Such as {principal: billing, consumer: true, topic: orders, group: billing}. The keys are principal, permission (allow or deny), host,
+  # operations, producer, consumer, topic, group, transactionalId, cluster and prefix, as in "castellan acl create".
+  acls: []
+  # How long the Job waits for the cluster. Keep it below Helm's --timeout.
+  waitSeconds: 270
+  # Helm waits for the Job, and fails with it. Otherwise the Job runs in the background, and waits for at least an hour.
+  useHelmHooks: true
+  # Here and in backup and tests, the default requests 100m and 256Mi, with limits of 1 CPU and 1Gi.
+  resources: {}
+  podAnnotations: {}
+
+# A CronJob that runs "castellan backup" and then prunes, and a suspended one from which you create a Job to restore.
+backup:
+  enabled: false
+  # Back up more often than the shortest retention. These five are fields of the CronJob and its Jobs.
+  schedule: "0 2 * * *"
+  timeZone: ""
+  suspend: false
+  backoffLimit: 2
+  activeDeadlineSeconds: 86400
+  # A backup stays if it is among the last ones, or within an age such as 30d of the newest. With 0 and "", nothing is pruned.
+  keepLast: 7
+  keepWithin: ""
+  # The directory in the claim or the bucket. It holds the backups of one cluster, so a release with new volumes needs another.
+  prefix: castellan
+  # The claim, unless s3.bucket is set. It remains after "helm uninstall".
+  persistence:
+    existingClaim: ""
+    # The default is persistence.storageClass.
+    storageClass: ""
+    size: 50Gi
+    accessModes: [ReadWriteOnce]
+  s3:
+    bucket: ""
+    region: ""
+    # For other servers than Amazon's, most of which need pathStyle.
+    endpoint: ""
+    pathStyle: false
+    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. For a cloud identity, set serviceAccountName instead.
+    existingSecret: ""
+  encryption:
+    # A Secret whose key.pem is an RSA private key. Keep a copy elsewhere, because nothing can be restored without it.
+    existingSecret: ""
+  # What backups and restores leave out: amqp, zookeeper or both.
+  skip: []
+  # Options of "castellan backup", such as [--exclude, "tmp-.*"].
+  extraArgs: []
+  restore:
+    # Where to restore from. The default is backup.prefix.
+    prefix: ""
+    # What only restores leave out.
+    skip: []
+    # Options of "castellan restore", such as [--topic, orders].
+    extraArgs: []
+  # For the pods of both. The default account is that of the brokers.
+  serviceAccountName: ""
+  resources: {}
+  podAnnotations: {}
+  extraEnv: []
+  extraVolumes: []
+  extraVolumeMounts: []
+
+# The pod of "helm test".
+tests:
+  enabled: true
+  # What it leaves out: any of zookeeper, amqp and schemaRegistry.
+  skip: []
+  # How long it waits for a ready pod, and then repeats what fails.
+  waitSeconds: 60
+  # A Secret with tls.crt and tls.key, for tls.clientAuth. The default is the brokers' certificate.
+  clientCertificateSecret: ""
+  resources: {}
+  podAnnotations: {}
+
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000

@@ -152,8 +152,11 @@ configure_zookeeper_sasl() {
   [ -d "$SECRETS/zookeeper-users" ] || return 0
   users=$(user_options "$SECRETS/zookeeper-users" zookeeper.existingSecret)
   [[ $users != *\$\{* ]] || fail "a password in the Secret in zookeeper.existingSecret contains \${, which a JAAS file cannot hold. Change it"
-  printf '%s\n' "Server { $module user_$NODE_USER=\"$password\"$users; };" \
-    "Client { $module username=\"$NODE_USER\" password=\"$password\"; };" >>"$JAAS_FILE"
+  { echo "Server { $module user_$NODE_USER=\"$password\"$users; };" && print_zookeeper_login; } >>"$JAAS_FILE"
+}
+
+print_zookeeper_login() {
+  echo "Client { org.apache.zookeeper.server.auth.DigestLoginModule required username=\"$NODE_USER\" password=\"$(node_password zookeeper)\"; };"
 }
 
 # Prints the settings with which a tool connects to the internal listener.
@@ -182,6 +185,9 @@ if [ "${1:-}" = check-drained ]; then
   exit
 elif [ "${1:-}" = client-config ]; then
   print_client_config
+  exit
+elif [ "${1:-}" = zookeeper-login ]; then
+  print_zookeeper_login
   exit
 fi
 

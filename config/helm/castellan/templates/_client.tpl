@@ -12,7 +12,7 @@
 
 {{/*
 The metadata and spec of a pod that runs the image as a client of the brokers. It can write to /tmp and to /run/castellan, which is in
-memory, and with tls it has /etc/castellan/tls/ca.crt. Takes a dict:
+memory, and with tls it has ca.crt and tls.crt in /etc/castellan/tls. Takes a dict:
 
   root       The root context.
   role       Names the container, and labels the pod castellan-ROLE, so that the brokers' Services and budget do not select it.
@@ -20,6 +20,7 @@ memory, and with tls it has /etc/castellan/tls/ca.crt. Takes a dict:
   pod        Fields of the pod's spec, such as restartPolicy, likewise.
   metadata   Is merged into the pod's metadata.
   volumes    Volume sources by name, each of which is mounted at /etc/castellan/NAME, or at its "mountPath".
+             extraVolumes and extraVolumeMounts take a user's lists.
   nodeLogin  Mounts what "bash /etc/castellan/chart/start.sh client-config" needs to print a super user's login for the internal listener.
   optional   The pod starts without the release's ConfigMap and Secrets, as a hook before the installation must.
 */}}
@@ -30,7 +31,7 @@ memory, and with tls it has /etc/castellan/tls/ca.crt. Takes a dict:
 {{- $sources := dict "tmp" (dict "mountPath" "/tmp" "emptyDir" dict) -}}
 {{- $_ := set $sources "credentials" (dict "mountPath" "/run/castellan" "emptyDir" (dict "medium" "Memory" "sizeLimit" "4Mi")) -}}
 {{- with include "castellan.tlsSecret" $root -}}
-{{- $_ := set $sources "tls" (dict "secret" (dict "secretName" . "optional" $optional "items" (list (dict "key" "ca.crt" "path" "ca.crt")))) -}}
+{{- $_ := set $sources "tls" (dict "secret" (dict "secretName" . "optional" $optional "items" (list (dict "key" "ca.crt" "path" "ca.crt") (dict "key" "tls.crt" "path" "tls.crt")))) -}}
 {{- end -}}
 {{- if .nodeLogin -}}
 {{- $_ := set $sources "chart" (dict "configMap" (dict "name" (print (include "castellan.fullname" $root) "-start") "optional" $optional)) -}}
@@ -39,8 +40,8 @@ memory, and with tls it has /etc/castellan/tls/ca.crt. Takes a dict:
 {{- end -}}
 {{- end -}}
 {{- range $name, $source := .volumes }}{{ $_ := set $sources $name $source }}{{ end -}}
-{{- $volumes := list -}}
-{{- $mounts := list -}}
+{{- $volumes := .extraVolumes | default list -}}
+{{- $mounts := .extraVolumeMounts | default list -}}
 {{- range $name, $source := $sources -}}
 {{- $volumes = append $volumes (set (omit $source "mountPath") "name" $name) -}}
 {{- $mounts = append $mounts (dict "name" $name "mountPath" ($source.mountPath | default (print "/etc/castellan/" $name))) -}}
