@@ -39,6 +39,26 @@ amqp:
   enabled: true
   existingSecret: castellan-amqp-user
 
+provisioning:
+  enabled: true
+  # Change orders and billing to your own topics and users.
+  topics:
+    - {name: orders, partitions: 6, config: {retention.ms: 7d}}
+  users:
+    - {name: billing, existingSecret: billing-login}
+  acls:
+    - {principal: billing, producer: true, consumer: true, topic: orders, group: billing}
+    # What the console needs for itself.
+    - {principal: console, operations: [Describe], cluster: true, topic: "*", group: "*"}
+
+backup:
+  enabled: true
+  schedule: "0 2 * * *"
+  keepLast: 7
+  # A volume does not outlive its Kubernetes cluster. For a bucket, add s3: {bucket: NAME, region: REGION, existingSecret: NAME}.
+  persistence:
+    size: 200Gi
+
 console:
   enabled: true
   username: console
