@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -120,6 +122,19 @@ class BlankRequestsTest {
               : List.of(ApiKey.WRITE_SHARE_GROUP_STATE, ApiKey.STOP_REPLICA)) {
         assertError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, client, api);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LEADER_AND_ISR", "UPDATE_METADATA", "STOP_REPLICA"})
+  void deniedControllerIsDisconnectedSoThatItRetries(ApiKey api) throws Exception {
+    assumeFalse(SingleBrokerTestCluster.KRAFT);
+    try (RawKafkaClient client = logIn("nobody")) {
+      assertError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, client, api);
+      int id = client.send(api, 0, "1001", BlankRequest.DEFAULTS.of(api, 0, Uuid.ZERO));
+      assertInstanceOf(
+          EOFException.class,
+          assertThrows(AssertionError.class, () -> client.receive(api, 0, id)).getCause());
     }
   }
 

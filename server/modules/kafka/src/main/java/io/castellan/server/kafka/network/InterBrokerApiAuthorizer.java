@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,19 @@ final class InterBrokerApiAuthorizer {
             + " request from "
             + identity.principal()
             + ", which lacks the ClusterAction permission";
+  }
+
+  /**
+   * Returns whether a request looks like a ZooKeeper controller's, whose client id is its broker
+   * id.
+   */
+  static boolean isFromController(RequestHeader header) {
+    String clientId = header.clientId();
+    return switch (header.apiKey()) {
+      case LEADER_AND_ISR, STOP_REPLICA, UPDATE_METADATA ->
+          clientId != null && clientId.matches("\\d+");
+      default -> false;
+    };
   }
 
   private static boolean isInterBrokerApi(ApiKey api) {

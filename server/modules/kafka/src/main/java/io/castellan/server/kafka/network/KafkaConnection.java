@@ -283,7 +283,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     log.warn(
         "Refused a {} listener={} peer={}", reason, identity().listenerName(), identity().peer());
     ErrorCode error = ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-    if (tryRefuse(ctx, header, error)) {
+    if (InterBrokerApiAuthorizer.isFromController(header)) {
+      // The broker needs this request once the ACL is there. The controllers of Apache Kafka and of
+      // release 0.4 repeat only a request that got no response.
+      frame.release();
+      closing = true;
+      responses.next().close();
+    } else if (tryRefuse(ctx, header, error)) {
       frame.release();
     } else {
       dispatch(ctx, served.binding().guarded(() -> false, error), served.metrics(), header, frame);

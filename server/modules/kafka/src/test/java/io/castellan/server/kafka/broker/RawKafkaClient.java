@@ -71,7 +71,11 @@ public final class RawKafkaClient implements AutoCloseable {
 
   /** Sends a request without waiting for the response, and returns its correlation ID. */
   int send(ApiKey api, int version, Record request) throws IOException {
-    socket.getOutputStream().write(frame(api, version, "wire-client", request));
+    return send(api, version, "wire-client", request);
+  }
+
+  int send(ApiKey api, int version, String clientId, Record request) throws IOException {
+    socket.getOutputStream().write(frame(api, version, clientId, request));
     return correlationId;
   }
 
