@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -150,16 +152,37 @@ class ShareGroupOffsetsTest {
 
   @Test
   void groupThatIsCreatedAgainContinuesItsEpochs() throws Exception {
-    int previous = 0;
-    for (int round = 0; round < 2; round++) {
-      admin.alterShareGroupOffsets("again", Map.of(PARTITION, 0L)).all().get();
-      int epoch =
-          requireNonNull(admin.describeShareGroups(List.of("again")).all().get().get("again"))
-              .groupEpoch();
-      assertTrue(epoch > previous);
-      previous = epoch;
-      admin.deleteShareGroups(List.of("again")).all().get();
+    int previous = createAndDelete("again");
+    assertTrue(createAndDelete("again") > previous);
+  }
+
+  @Test
+  @Tag("slow")
+  void epochsContinueAfterManyOtherDeletions() throws Exception {
+    // These ids share one of the three partitions of the offsets topic.
+    List<String> ids =
+        IntStream.range(0, 1000)
+            .mapToObj(i -> "g" + i)
+            .filter(id -> id.hashCode() % 3 == 0)
+            .limit(258)
+            .toList();
+    int previous = createAndDelete(ids.get(0));
+    List<String> others = ids.subList(1, ids.size());
+    for (String id : others) {
+      admin.alterShareGroupOffsets(id, Map.of(PARTITION, 0L)).all().get();
     }
+    admin.deleteShareGroups(others).all().get();
+
+    assertTrue(createAndDelete(ids.get(0)) > previous);
+  }
+
+  /** Returns the epoch that the group had. */
+  private static int createAndDelete(String id) throws Exception {
+    admin.alterShareGroupOffsets(id, Map.of(PARTITION, 0L)).all().get();
+    int epoch =
+        requireNonNull(admin.describeShareGroups(List.of(id)).all().get().get(id)).groupEpoch();
+    admin.deleteShareGroups(List.of(id)).all().get();
+    return epoch;
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,9 @@ final class GroupRegistry {
    * an epoch.
    */
   private final Map<Integer, Integer> retiredEpochs = new LinkedHashMap<>();
+
+  /** The highest epoch evicted from {@link #retiredEpochs}, which any other id may have had. */
+  private int evictedEpoch;
 
   /** A sorted set rather than a heap, so that a deleted group does not stay until its deadline. */
   private final NavigableSet<GroupAndCommittedOffsets> timers =
@@ -123,13 +127,15 @@ final class GroupRegistry {
             retiredEpochs.remove(groupId.hashCode());
             retiredEpochs.put(groupId.hashCode(), highest);
             if (retiredEpochs.size() > MAX_RETIRED_EPOCHS) {
-              retiredEpochs.remove(retiredEpochs.keySet().iterator().next());
+              Iterator<Integer> oldest = retiredEpochs.values().iterator();
+              evictedEpoch = Math.max(evictedEpoch, oldest.next());
+              oldest.remove();
             }
           }
 
           @Override
           public int retiredEpoch() {
-            return retiredEpochs.getOrDefault(groupId.hashCode(), 0);
+            return retiredEpochs.getOrDefault(groupId.hashCode(), evictedEpoch);
           }
 
           @Override

@@ -51,7 +51,7 @@ public abstract class ModernGroup<M, E> implements Group {
     /** Notes the last epoch of this group, which is being deleted. */
     default void retireEpoch(int epoch) {}
 
-    /** Returns the last epoch of a recently deleted group with this id, or 0. */
+    /** Returns an upper bound for the epochs of deleted groups with this id. */
     default int retiredEpoch() {
       return 0;
     }
