@@ -7,6 +7,8 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.objectstore.StoreConfig;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
@@ -84,7 +86,10 @@ public final class S3Config {
         config.number("s3.api.call.attempt.timeout", callTimeoutMs, 1, Long.MAX_VALUE);
     checkCertificates = config.flag("aws.certificate.check.enabled", true);
     boolean asksForCheck = config.flag("aws.checksum.check.enabled", false);
-    alwaysMd5 = config.flag("s3.legacy.md5.plugin.enabled", false) || asksForCheck;
+    alwaysMd5 =
+        config.flag("s3.legacy.md5.plugin.enabled", false)
+            || asksForCheck
+            || (endpoint != null && isRemotePlaintext(endpoint));
     credentials = S3Credentials.parse(config, region, clock);
   }
 
@@ -131,6 +136,18 @@ public final class S3Config {
                 ? "AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL"
                 : fullName("s3.endpoint.url"))
             + " is invalid. Use http://host:port or https://host:port, without a user or a query");
+  }
+
+  /**
+   * Returns whether only the signature protects an upload on its way. That takes an MD5, because
+   * other content with the same CRC32 is easy to make.
+   */
+  private static boolean isRemotePlaintext(HttpUrl url) {
+    String host = url.address().host();
+    InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+    boolean isLoopback =
+        address == null ? host.equalsIgnoreCase("localhost") : address.isLoopbackAddress();
+    return !url.secure() && !isLoopback;
   }
 
   /** Names the bucket and its server. */

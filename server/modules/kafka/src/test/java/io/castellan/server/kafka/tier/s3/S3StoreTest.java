@@ -428,6 +428,32 @@ class S3StoreTest {
     }
   }
 
+  @Test
+  void signatureCoversThePartsOverPlainHttp() throws IOException {
+    fixture.keys.put("s3.endpoint.url", "http://s3.localhost");
+    fixture.keys.put("s3.multipart.upload.part.size", "5242880");
+    s3.respond(CREATED, PART, PART, COMPLETED, tail(TWO_PARTS.length));
+
+    fixture.open().put("k", TWO_PARTS, NONE);
+
+    for (Seen put : s3.seen.subList(1, 3)) {
+      assertTrue(put.header("authorization").contains("content-md5;"));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "https://s3.localhost, false",
+    "http://localhost:9000, false",
+    "http://[::1]:9000, false",
+    "http://192.0.2.1, true",
+    "http://127.0.0.1.example, true"
+  })
+  void crcNeedsTlsOrLoopback(String endpoint, boolean alwaysMd5) {
+    fixture.keys.put("s3.endpoint.url", endpoint);
+    assertEquals(alwaysMd5, fixture.config().alwaysMd5);
+  }
+
   private void putTwoParts() throws IOException {
     fixture.keys.put("aws.checksum.check.enabled", "true");
     fixture.keys.put("s3.multipart.upload.part.size", "5242880");
