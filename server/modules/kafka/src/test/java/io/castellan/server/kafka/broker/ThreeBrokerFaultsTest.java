@@ -2,11 +2,13 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
+import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
@@ -16,6 +18,7 @@ import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
 import io.castellan.testing.RealTimers;
+import java.io.EOFException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -144,6 +147,37 @@ class ThreeBrokerFaultsTest {
         producer.send(new ProducerRecord<>("t", 1)).get(20, TimeUnit.SECONDS);
       }
       cluster.awaitFullIsr("t");
+    }
+  }
+
+  @Test
+  void producerWithoutATopicIdIsMadeToUseNames() throws Exception {
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of())) {
+      Record request = BlankRequest.ZERO_IDS.of(ApiKey.PRODUCE, 13, Uuid.ZERO);
+      try (RawKafkaClient client = new RawKafkaClient(cluster.broker(0).address(0))) {
+        // The broker responds until it has heard of the other brokers.
+        Await.strictly(
+            () -> {
+              try {
+                client.receive(ApiKey.PRODUCE, 13, client.sendAsIs(ApiKey.PRODUCE, 13, request));
+                return false;
+              } catch (AssertionError e) {
+                return e.getCause() instanceof EOFException;
+              }
+            });
+      }
+      try (RawKafkaClient client = new RawKafkaClient(cluster.broker(0).address(0))) {
+        var versions =
+            client.sendAndReceive(
+                ApiVersions.Response.class,
+                ApiKey.API_VERSIONS,
+                3,
+                new ApiVersions.Request("test", "1", null, -1));
+        assertTrue(
+            versions.apiKeys().stream()
+                .anyMatch(
+                    api -> ApiKey.forId(api.apiKey()) == ApiKey.PRODUCE && api.maxVersion() == 12));
+      }
     }
   }
 
