@@ -65,6 +65,7 @@ if [ -n "$SUPER_USERS" ] && ! is_super_user "$user"; then
   as_node acl create --principal "User:${user:-*}" --operation all --topic "$name" --prefix
 fi
 
+[ -z "$ZOOKEEPER_IS_CLOSED" ] || echo "ZooKeeper: skipped, because only the brokers can reach it without zookeeper.existingSecret."
 servers=(--bootstrap-server "$(service_host):9092")
 [ -z "$ZOOKEEPER_PORT" ] || servers+=(--zookeeper "$(service_host):$ZOOKEEPER_PORT")
 [ -z "$AMQP_PORT" ] || servers+=(--amqp-uri "$(service_url amqp "$AMQP_PORT")" "--vhost=$VHOST")

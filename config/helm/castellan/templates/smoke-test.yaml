@@ -12,6 +12,7 @@
 {{- $_ := set $env "SUPER_USERS" (and .Values.acls.enabled (join ";" .Values.acls.superUsers)) -}}
 {{- $_ := set $env "VHOST" (((.Values.amqp).config).default_vhost | default "/") -}}
 {{- $_ := set $env "REGISTRY_PORT" (and (.Values.schemaRegistry).enabled (not (has "schemaRegistry" $values.skip)) 8081) -}}
+{{- $_ := set $env "ZOOKEEPER_IS_CLOSED" (not (or (include "castellan.kraft" .) (include "castellan.zookeeperPort" .))) -}}
 {{- $pod := include "castellan.jobPod" (dict "root" . "role" "test" "values" $values "command" (list "smoke-test.sh") "env" $env "volumes" $volumes "skip" $values.skip) | fromYaml -}}
 {{- /* With hook-succeeded, Helm would delete the pod before --logs reads it. */ -}}
 {{- $hook := dict "annotations" (dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation") -}}

@@ -5,6 +5,7 @@ import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.DurationOption;
 import io.castellan.server.cli.Invocation;
+import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafkaclient.ClusterException;
@@ -76,7 +77,12 @@ public final class SmokeTestCommand implements CommandAction {
     int exitCode = 0;
     for (var trip : roundTrips(call).entrySet()) {
       try {
-        call.terminal().print(trip.getKey() + ": ok, " + repeat(trip.getValue(), deadlineMs) + ".");
+        call.terminal()
+            .print(
+                trip.getKey()
+                    + ": ok, "
+                    + repeat(trip.getValue(), deadlineMs, call.terminal())
+                    + ".");
       } catch (IOException | OperationException | ClusterException e) {
         call.terminal().print(trip.getKey() + ": FAILED: " + e.getMessage());
         exitCode = 1;
@@ -113,15 +119,20 @@ public final class SmokeTestCommand implements CommandAction {
     return trips;
   }
 
-  private String repeat(RoundTrip trip, long deadlineMs) throws IOException, InterruptedException {
+  private String repeat(RoundTrip trip, long deadlineMs, Terminal terminal)
+      throws IOException, InterruptedException {
     for (int failures = 1; ; failures++) {
       try {
         return trip.run(prefix + UUID.randomUUID());
       } catch (IOException | OperationException | ClusterException e) {
+        for (Throwable cleanUp : e.getSuppressed()) {
+          terminal.notice(String.valueOf(cleanUp.getMessage()));
+        }
         long delayMs = BACKOFF.delayMs(failures);
         if (Clock.SYSTEM.monotonicMs() + delayMs > deadlineMs) {
           throw e;
         }
+        terminal.notice("retrying: " + e.getMessage());
         TimeUnit.MILLISECONDS.sleep(delayMs);
       }
     }
