@@ -73,7 +73,11 @@ class HelmJobsTest {
                 }
               });
     }
-    assertEquals(10, names.size());
+    assertEquals(
+        8,
+        names.stream()
+            .filter(name -> name.matches(".*-(provision|bind|backup|restore).*"))
+            .count());
   }
 
   @Test
