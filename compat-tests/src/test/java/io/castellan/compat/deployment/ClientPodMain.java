@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import com.rabbitmq.client.GetResponse;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -18,6 +17,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
@@ -194,16 +195,17 @@ final class ClientPodMain {
     missing.set(0, confirmed);
     try (Connection connection = amqp(settings).newConnection()) {
       Channel channel = connection.createChannel();
-      long foundNanos = System.nanoTime();
-      while (!missing.isEmpty() && System.nanoTime() - foundNanos < READ_TIMEOUT_NANOS) {
-        GetResponse message = channel.basicGet(LoadWriters.NAME, false);
-        int number =
-            message == null ? confirmed : Integer.parseInt(new String(message.getBody(), UTF_8));
-        if (number < confirmed) {
-          missing.clear(number);
-          foundNanos = System.nanoTime();
-        } else {
-          TimeUnit.MILLISECONDS.sleep(100);
+      BlockingQueue<byte[]> bodies = new LinkedBlockingQueue<>();
+      // A quorum queue gives each consumer at most 2000 unacknowledged messages.
+      for (int i = 0; i <= confirmed / 1000; i++) {
+        channel.basicConsume(
+            LoadWriters.NAME, false, (tag, message) -> bodies.add(message.getBody()), tag -> {});
+      }
+      long startNanos = System.nanoTime();
+      while (!missing.isEmpty() && System.nanoTime() - startNanos < READ_TIMEOUT_NANOS) {
+        byte[] body = bodies.poll(1, TimeUnit.SECONDS);
+        if (body != null) {
+          missing.clear(Integer.parseInt(new String(body, UTF_8)));
         }
       }
     }

@@ -48,7 +48,9 @@ class KubeLifeCycleTest {
     load.assertNoOutage();
     load.verify();
 
+    Map<Integer, YamlNode> upgraded = release.pods();
     release.rollback(1);
+    upgraded.values().forEach(namespace::assertShutDown);
     assertStartedOnce(HelmRelease.releasedImage());
     load.assertNoOutage();
     load.verify();
@@ -95,7 +97,9 @@ class KubeLifeCycleTest {
     release.assertDrainCheckRefuses(release.upgradeCommand("brokerCount: 3"), "Broker 3 still has");
     assertEquals("5", namespace.get("statefulset/castellan").get("spec", "replicas").text());
     release.castellan("drain", "3", "4", "--execute").output();
+    YamlNode removed = namespace.get("pod", release.pod(4));
     release.upgrade("brokerCount: 3");
+    namespace.assertShutDown(removed);
     assertEquals(voters, release.containerIds());
     load.assertNoOutage();
 

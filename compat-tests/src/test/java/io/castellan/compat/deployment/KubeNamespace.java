@@ -140,6 +140,16 @@ final class KubeNamespace implements BeforeEachCallback, AfterEachCallback {
     return result;
   }
 
+  /**
+   * Asserts that a pod, which {@link #get} returned while it ran, was not killed when it stopped.
+   */
+  void assertShutDown(YamlNode pod) {
+    Path log = directory().resolve(logFile(pod));
+    Await.until(
+        "a clean shutdown in " + log,
+        () -> Files.readString(log).contains("Castellan has shut down"));
+  }
+
   void create(String manifests) {
     kubectl("create", "--validate=false", "--filename=-").withInput(manifests).output();
   }
@@ -185,9 +195,8 @@ final class KubeNamespace implements BeforeEachCallback, AfterEachCallback {
   private void followLog(YamlNode object) {
     if ("Running".equals(object.get("status", "phase").value())) {
       String pod = object.get("metadata", "name").text();
-      String since = object.get("metadata", "creationTimestamp").text().replace(":", "");
       logFollowers.computeIfAbsent(
-          pod + "." + since + ".log",
+          logFile(object),
           file -> {
             try {
               return new ProcessBuilder(kubectl("logs", "--follow", "--timestamps", pod).words())
@@ -199,6 +208,11 @@ final class KubeNamespace implements BeforeEachCallback, AfterEachCallback {
             }
           });
     }
+  }
+
+  private static String logFile(YamlNode pod) {
+    String since = pod.get("metadata", "creationTimestamp").text().replace(":", "");
+    return pod.get("metadata", "name").text() + "." + since + ".log";
   }
 
   private void saveState() throws IOException {
