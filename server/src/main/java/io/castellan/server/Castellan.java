@@ -20,6 +20,7 @@ import io.castellan.server.startup.ServerCommandLineOptions;
 import io.castellan.server.startup.ServerConfig;
 import io.castellan.server.startup.SideDoors;
 import io.castellan.server.startup.StatusFile;
+import io.castellan.server.startup.VolumeCheck;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -206,6 +207,9 @@ public final class Castellan {
       if (SideDoors.isSecured(config)) {
         StartupProgress.warn(line);
       }
+    }
+    for (String line : VolumeCheck.warnings(config, fromEnv, System.getenv(), Path.of("/"))) {
+      log.warn("{}", line);
     }
     if (fromEnv != null) {
       try {

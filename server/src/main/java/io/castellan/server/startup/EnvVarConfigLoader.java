@@ -119,6 +119,11 @@ public final class EnvVarConfigLoader {
     return config;
   }
 
+  /** Returns what the operator must set to change a data directory's key. */
+  String settingOf(String key) {
+    return variables.settingOf(key);
+  }
+
   /** Returns the effective config without secrets, as one line per key. */
   List<String> describe() {
     List<String> lines = new ArrayList<>();

@@ -286,18 +286,31 @@ public record ServerConfigFromEnvVars(
       return withSources;
     }
     for (String word : EnvironmentVariables.split(message, "\\.?([^\\w.-]+|$)")) {
-      if (word.equals("dataDir") || word.equals("dataLogDir")) {
-        return (word.equals("dataDir") ? "ZOO_DATA_DIR" : "ZOO_DATA_LOG_DIR")
-            + " is not set: "
-            + message;
-      }
-      if (broker != null && word.contains(".") && ConfigTable.broker().find(word) != null) {
-        return "KAFKA_"
-            + word.toUpperCase(Locale.ROOT).replace('.', '_')
-            + " is not set: "
-            + message;
+      if (word.equals("dataDir")
+          || word.equals("dataLogDir")
+          || (broker != null && word.contains(".") && ConfigTable.broker().find(word) != null)) {
+        return variableOf(word) + " is not set: " + message;
       }
     }
     return message;
+  }
+
+  /**
+   * Returns the variable that sets a broker's key or one of ZooKeeper's directories, or that would.
+   * If a file or the command line sets it, returns the key.
+   */
+  public String settingOf(String key) {
+    OriginTrackedProperties keys = key.contains(".") ? broker : zooKeeper;
+    Set<String> sources = keys == null ? Set.of() : keys.sourcesMentionedIn(key);
+    String source = sources.stream().findFirst().orElse(variableOf(key));
+    return source.matches("\\w+") ? source : key;
+  }
+
+  private static String variableOf(String key) {
+    return switch (key) {
+      case "dataDir" -> "ZOO_DATA_DIR";
+      case "dataLogDir" -> "ZOO_DATA_LOG_DIR";
+      default -> "KAFKA_" + key.toUpperCase(Locale.ROOT).replace('.', '_');
+    };
   }
 }
