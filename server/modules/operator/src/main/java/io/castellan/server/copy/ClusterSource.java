@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterSource implements BatchSource {
   private static final int MAX_FETCH_BYTES = 4 << 20;
-  private static final int ALL_FETCHES_BYTES = 24 << 20;
+  private static final long ALL_FETCHES_BYTES =
+      Math.min(24 << 20, Runtime.getRuntime().maxMemory() / 10);
   private static final int FETCH_WAIT_MS = 500;
   private static final long READ_WAIT_MS = 200;
 

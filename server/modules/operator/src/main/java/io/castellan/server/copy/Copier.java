@@ -31,7 +31,8 @@ import java.util.stream.Stream;
 
 /** Copies partitions from a source to a sink. A partition fails alone. One thread drives it. */
 public final class Copier {
-  private static final int MAX_BYTES_IN_FLIGHT = 24 << 20;
+  private static final long MAX_BYTES_IN_FLIGHT =
+      Math.min(24 << 20, Runtime.getRuntime().maxMemory() / 10);
   private static final int MAX_WRITES_IN_FLIGHT = 256;
   private static final long PAUSE_MS = 20;
   private static final long REOPEN_MS = 100;

@@ -36,8 +36,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the objects of a location. Everything is checked as it is read. */
 public final class BackupStore {
-  /** Small extents share an object of about this size, because a store charges for each request. */
-  public static final int OBJECT_BYTES = 16 << 20;
+  /**
+   * Small extents share an object of about this size, because a store charges for each request.
+   * Packing one takes up to three times its size.
+   */
+  public static final int OBJECT_BYTES =
+      (int) Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 14);
 
   private static final int MAX_METADATA_BYTES = 256 << 20;
   private static final int CACHED_EXTENTS = 100_000;
