@@ -39,11 +39,12 @@ shift
 name=${name:-${main_class##*.}}
 [ -n "$daemon" ] || drop_kafka_server_options
 ensure_release
-kafka_command
+kafka_command tools "${jvm_options[*]:-}"
 if [ -n "$gc_log" ] && [ -z "${KAFKA_GC_LOG_OPTS:-}" ]; then
   need_log_dir
   java_command+=("-Xlog:gc*:file=\"$LOG_DIR/$name-gc.log\":time,tags:filecount=10,filesize=100M")
 fi
 java_command+=(${jvm_options[@]+"${jvm_options[@]}"})
 [ -z "$daemon" ] || start_daemon "$name" "$@"
+protect_server
 exec "${java_command[@]}" "$main_class" "$@"

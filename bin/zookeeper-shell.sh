@@ -18,4 +18,5 @@ if [ ! -t 0 ] || [ ! -t 1 ]; then
   done
 fi
 kafka_command
+protect_server
 exec "${java_command[@]}" "$main_class" -server "$@"

@@ -17,6 +17,7 @@ split_words() {
 . "$CASTELLAN_HOME/libexec/castellan-paths.sh"
 . "$CASTELLAN_HOME/libexec/castellan-resources.sh"
 . "$CASTELLAN_HOME/libexec/castellan-tool-options.sh"
+. "$CASTELLAN_HOME/libexec/castellan-tool-memory.sh"
 
 # ---- Java ------------------------------------------------------------------------------------------------------------
 
@@ -695,7 +696,9 @@ run_tool() {
   ensure_built "$options"
   split_words "$(tool_flags "$1" "$options")"
   flags=("${words[@]}" ${archive_flags[@]+"${archive_flags[@]}"} ${sample_flags[@]+"${sample_flags[@]}"})
-  split_words "$options"
+  fit_tool "$1" "$options"
+  split_words "$2 $fit_flags ${CASTELLAN_TOOL_OPTS:-}"
+  protect_server
   exec "$JAVA" "${flags[@]}" ${words[@]+"${words[@]}"} -cp "$castellan_jar" "io.castellan.server.main.$3" "${@:4}"
 }
 
@@ -707,5 +710,5 @@ run_rabbit_tool() {
 # run_zookeeper_tool TOOL ARGUMENT...: one of the tools for ZooKeeper's files.
 run_zookeeper_tool() {
   drop_server_options JVMFLAGS
-  run_tool "${ZK_CLIENT_HEAP:-256}m" "${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-}" ZooKeeperTools "$@"
+  run_tool 256m "${ZK_CLIENT_HEAP:+-Xmx${ZK_CLIENT_HEAP}m} ${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-}" ZooKeeperTools "$@"
 }

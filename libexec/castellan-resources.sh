@@ -18,6 +18,7 @@ apply_cgroup_limits() {
   for file in "$1/memory.max" "$1/memory.limit_in_bytes"; do
     if [ -r "$file" ] && read -r bytes <"$file" && is_limit "$bytes"; then
       lower memory_limit_mib $((bytes / 1048576))
+      ((memory_limit_mib < bytes / 1048576)) || memory_cgroup=$1
     fi
   done
   if [ -r "$1/cpu.max" ]; then
@@ -67,11 +68,12 @@ apply_cpu_affinity() {
 #   available_cores       the lower of the CPU affinity and the cgroups' CPU quota
 #   has_cpu_quota         yes if a cgroup has a CPU quota
 #   memory_limit_mib      the lowest memory limit of the cgroups
+#   memory_cgroup         the directory of the cgroup that has this limit
 #   available_memory_mib  the lower of that limit and the machine's memory
 # shellcheck disable=SC2034 # The scripts that source this one read the variables.
 find_resources() {
   local proc=${CASTELLAN_PROC_ROOT:-/proc} kib
-  available_cores="" has_cpu_quota="" memory_limit_mib=""
+  available_cores="" has_cpu_quota="" memory_limit_mib="" memory_cgroup=""
   [ ! -r "$proc/self/status" ] || apply_cpu_affinity "$proc/self/status"
   [ ! -r "$proc/self/cgroup" ] || apply_cgroups "$proc/self/cgroup"
   available_memory_mib=$memory_limit_mib

@@ -149,6 +149,7 @@ check() {
   fi
   export CASTELLAN_OPTS="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $server_options" # For the warning about JMX.
   find_check_command "${java_command[@]}"
+  protect_server
   exec "${check_command[@]}" "${main[@]}" "$command" "${arguments[@]}" ${execute[@]+"${execute[@]}"}
 }
 

@@ -121,10 +121,30 @@ run_installer() {
   [ $status -eq 0 ] || exit $status
 }
 
+# Exits with the name of the command that does the work of the selected tool, if there is one.
+refuse_download() {
+  local instead=""
+  case ${main_class##*.} in
+    TopicCommand | GetOffsetShell) instead='"castellan topic"' ;;
+    ConfigCommand) instead='"castellan topic alter" or "castellan user"' ;;
+    ConsoleProducer) instead='"castellan produce"' ;;
+    ConsoleConsumer) instead='"castellan consume"' ;;
+    *GroupCommand | GroupsCommand) instead='"castellan group" or "castellan lag"' ;;
+    AclCommand) instead='"castellan acl"' ;;
+    ReassignPartitionsCommand) instead='"castellan rebalance" or "castellan drain"' ;;
+    BrokerApiVersionsCommand | MetadataQuorumCommand | ClusterTool) instead='"castellan health"' ;;
+    MirrorMaker) instead='"castellan mirror"' ;;
+    ZooKeeperMain*) instead='"castellan console" or "zkServer.sh status"' ;;
+  esac
+  say "${0##*/} needs Apache's jars, which the slim image lacks. Use ${instead:+$instead, or }the default image. To download the jars, run \"castellan tools install $release\""
+  exit 1
+}
+
 # Sets JAVA and jars for the selected release, after downloading it if necessary.
 ensure_release() {
   find_java
   ! find_release "$release" || return 0
+  [ ! -e "$CASTELLAN_HOME/docker/slim" ] || refuse_download # A pod may have no route out, and a probe no time to wait.
   need_download_dir
   say "installing Apache's $release tools on first use"
   run_installer install "$download_dir" "$tools_metadata/$release.lock"
@@ -193,11 +213,15 @@ add_kafka_logging() {
   add_options "${KAFKA_LOG4J_OPTS:-}"
 }
 
-# kafka_command [LOGGING]: sets java_command for the selected class, from the variables that Kafka's scripts read.
+# kafka_command [LOGGING [OPTIONS]]: sets java_command for the selected class, from the variables that Kafka's scripts read.
+# The caller adds the options afterwards.
 kafka_command() {
-  local jmx=${KAFKA_JMX_OPTS:-}
+  local jmx=${KAFKA_JMX_OPTS:-} fit_flags=""
   start_command
-  add_options "${KAFKA_HEAP_OPTS:--Xmx$heap} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_GC_LOG_OPTS:-}"
+  # A Connect worker is a server, whose needs depend on its plug-ins.
+  [[ -n ${KAFKA_HEAP_OPTS:-} || ${1:-} == connect ]] ||
+    fit_tool "$heap" "${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_OPTS:-} ${CASTELLAN_TOOL_OPTS:-} ${2:-}"
+  add_options "${KAFKA_HEAP_OPTS:--Xmx$heap} $fit_flags ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_GC_LOG_OPTS:-}"
   if [ -n "${JMX_PORT:-}" ]; then
     jmx="${jmx:--Dcom.sun.management.jmxremote.authenticate=false -Dcom.sun.management.jmxremote.ssl=false}"
     jmx+=" -Dcom.sun.management.jmxremote.port=$JMX_PORT"
@@ -212,6 +236,23 @@ kafka_command() {
   add_options "${KAFKA_OPTS:-} ${CASTELLAN_TOOL_OPTS:-}"
 }
 
+# fit_fetches ARGUMENT...: sets fetch_options. A consumer asks each broker for 50 MiB at a time, which a small heap cannot hold.
+fit_fetches() {
+  local argument option=--command-property
+  fetch_options=()
+  [[ -n ${small_heap_mib:-} && $# -gt 0 && $* != *fetch.max.bytes* ]] || return 0
+  case $release:${main_class##*.} in
+    kafka-4*:ConsoleConsumer | kafka-4*:ConsoleShareConsumer | kafka-4*:*ConsumerPerformance) ;;
+    kafka-3*:ConsoleConsumer) option=--consumer-property ;;
+    *) return 0 ;;
+  esac
+  for argument; do
+    [[ $argument != -*consumer-p* ]] || option=--consumer-property # The tools refuse the old name beside the new one.
+    [ ! -f "${argument#-*=}" ] || ! grep -qs '^[[:blank:]]*fetch\.max\.bytes' -- "${argument#-*=}" || return 0
+  done
+  fetch_options=("$option" "fetch.max.bytes=$((small_heap_mib * 1048576 / 32))")
+}
+
 # run_kafka_tool TOOL ARGUMENT...
 run_kafka_tool() {
   select_tool "$@"
@@ -219,7 +260,9 @@ run_kafka_tool() {
   shift
   ensure_release
   kafka_command
-  exec "${java_command[@]}" "$main_class" "$@"
+  fit_fetches "$@"
+  protect_server
+  exec "${java_command[@]}" "$main_class" ${fetch_options[@]+"${fetch_options[@]}"} "$@"
 }
 
 need_log_dir() {

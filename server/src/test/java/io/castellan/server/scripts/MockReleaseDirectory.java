@@ -85,6 +85,16 @@ final class MockReleaseDirectory implements AutoCloseable {
             "XDG_CACHE_HOME", ""));
   }
 
+  /** Makes every release of Apache's tools consist of one installed jar, and returns that. */
+  Path installTools() throws IOException {
+    try (var locks = Files.newDirectoryStream(home.resolve("libexec/tools"), "*.lock")) {
+      for (Path lock : locks) {
+        write(lock, "jar " + "a".repeat(64) + " 1 group:tool:1\n");
+      }
+    }
+    return write(home.resolve("tools/tool-1-" + "a".repeat(12) + ".jar"), "x");
+  }
+
   void makeReadOnly() throws IOException {
     setMode("r-xr-xr-x");
   }

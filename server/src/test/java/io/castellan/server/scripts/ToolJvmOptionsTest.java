@@ -1,11 +1,9 @@
 package io.castellan.server.scripts;
 
-import static io.castellan.server.scripts.MockReleaseDirectory.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,12 +26,7 @@ class ToolJvmOptionsTest {
 
   ToolJvmOptionsTest(@TempDir Path dir) throws IOException {
     release = new MockReleaseDirectory(dir);
-    write(release.home.resolve("tools/tool-1-" + "a".repeat(12) + ".jar"), "x");
-    try (var locks = Files.newDirectoryStream(release.home.resolve("libexec/tools"), "*.lock")) {
-      for (Path lock : locks) {
-        write(lock, "jar " + "a".repeat(64) + " 1 group:tool:1\n");
-      }
-    }
+    release.installTools();
   }
 
   @AfterEach
