@@ -1,5 +1,6 @@
 # The Castellan image. Build it from the root of the repository:
 #   docker build -f config/docker/Dockerfile -t castellan:0.5.0 .
+# With --target slim, it lacks Apache's client tools and the parts of Java that Castellan does not use.
 # With --target rabbitmq, it runs rabbitmq-server and replaces rabbitmq:management.
 # With --target zookeeper, it replaces the official ZooKeeper image.
 
@@ -20,23 +21,11 @@ RUN --mount=type=cache,target=/root/.m2/repository --mount=type=secret,id=maven-
     [ "$PREBUILT" = true ] || { rm -rf server/target && mvn -B -ntp -DskipTests -pl server -am package; }
 RUN mkdir /archive && tar -xzf server/target/castellan-*.tar.gz -C /archive --strip-components=1 --no-same-owner
 
-FROM ${BASE_IMAGE} AS installed
+FROM ${BASE_IMAGE} AS system
+COPY config/docker/steps /usr/src/castellan
 # The health checks of existing compose files call nc, curl and wget, and their HOSTNAME_COMMAND calls route or ifconfig.
 # The Helm chart's start script calls openssl, and its hooks call curl and jq.
-RUN apt-get update && \
-    DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl jq net-tools netcat-openbsd openssl tini wget && \
-    { command -v java || DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jre-headless; } && \
-    rm -rf /var/lib/apt/lists/*
-
-COPY --from=build /archive /opt/castellan
-# The first command creates the class data archive, which is only valid for this Java and these paths.
-RUN --mount=type=secret,id=maven-settings,target=/root/.m2/settings.xml \
-    /opt/castellan/bin/castellan version && \
-    /opt/castellan/bin/castellan tools install --system
-
-COPY config/docker/bin config/docker/install.sh /opt/castellan/docker/
-RUN chmod -R a+rX /opt/castellan/docker && bash /opt/castellan/docker/install.sh
-
+RUN sh /usr/src/castellan/add-packages.sh ca-certificates curl jq net-tools netcat-openbsd openssl tini wget
 LABEL org.opencontainers.image.title="Castellan" \
       org.opencontainers.image.description="One server for the protocols of Apache ZooKeeper, Apache Kafka and RabbitMQ"
 ENV CASTELLAN_DATA_DIR=/var/lib/castellan LANG=C.UTF-8
@@ -44,6 +33,30 @@ ENV CASTELLAN_DATA_DIR=/var/lib/castellan LANG=C.UTF-8
 HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["castellan-health", "started"]
 # tini forwards SIGTERM from the first moment on; a shell or a starting JVM would ignore it as process 1.
 ENTRYPOINT ["tini", "--", "castellan-entrypoint"]
+
+FROM system AS runtime
+RUN sh /usr/src/castellan/link-runtime.sh /runtime
+
+FROM system AS slim
+COPY --from=runtime /runtime /usr/local
+COPY --from=build /archive /opt/castellan
+# This creates the class data archive, which is only valid for this Java and these paths.
+RUN /opt/castellan/bin/castellan version
+COPY config/docker/bin config/docker/install.sh /opt/castellan/docker/
+RUN touch /opt/castellan/docker/slim && chmod -R a+rX /opt/castellan/docker && bash /opt/castellan/docker/install.sh
+USER 1000:1000
+WORKDIR /var/lib/castellan
+VOLUME /var/lib/castellan
+EXPOSE 2181 9092
+
+FROM system AS installed
+RUN command -v java || sh /usr/src/castellan/add-packages.sh default-jre-headless
+COPY --from=build /archive /opt/castellan
+RUN /opt/castellan/bin/castellan version
+RUN --mount=type=secret,id=maven-settings,target=/root/.m2/settings.xml \
+    sh /usr/src/castellan/add-tools.sh
+COPY config/docker/bin config/docker/install.sh /opt/castellan/docker/
+RUN chmod -R a+rX /opt/castellan/docker && bash /opt/castellan/docker/install.sh
 
 # Like RabbitMQ's image, this one starts as root to take over its volume. The server itself runs as user 1000.
 FROM installed AS rabbitmq
