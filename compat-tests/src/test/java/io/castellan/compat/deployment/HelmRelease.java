@@ -81,6 +81,11 @@ final class HelmRelease {
     return helm("install", RenderedHelmChart.DIRECTORY, SMALL + imageValues(image()), values);
   }
 
+  /** Renders what {@link #install} would install, but without lookup, as Argo CD does. */
+  ExternalCommand templateCommand(String... values) {
+    return helm("template", RenderedHelmChart.DIRECTORY, SMALL + imageValues(image()), values);
+  }
+
   /** Installs the last release's chart and image, and waits until they have settled. */
   void installReleased(String... values) {
     installReleased(ReleasedCastellanBuild.LAST, values);
