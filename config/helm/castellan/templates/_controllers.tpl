@@ -55,14 +55,12 @@ Includes a template once for each StatefulSet. Takes a list of the root context 
 {{/* A StatefulSet's selector, as YAML. It is immutable, so Kubernetes rejects a change of the quorum. The claims get these labels too. */}}
 {{- define "castellan.setSelector" -}}
 {{ include "castellan.selectorLabels" . }}
-{{ include "castellan.quorumLabels" . }}
+{{ include "castellan.quorumLabel" . }}
 {{- end -}}
 
-{{- define "castellan.quorumLabels" -}}
-castellan.io/ensemble-size: {{ int .Values.replicaCount | quote }}
-{{- if include "castellan.dedicatedControllers" . }}
-castellan.io/controllers: dedicated
-{{- end }}
+{{/* A second label for dedicated controllers would not do, because a patch that lacks it can leave it in place. */}}
+{{- define "castellan.quorumLabel" -}}
+castellan.io/ensemble-size: "{{ int .Values.replicaCount }}{{ if include "castellan.dedicatedControllers" . }}-dedicated{{ end }}"
 {{- end -}}
 
 {{- define "castellan.validateControllers" -}}
@@ -86,7 +84,8 @@ castellan.io/controllers: dedicated
 {{- $found = append $found (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "%s-%s-0" . $name) | dig "metadata" "labels" dict) -}}
 {{- end -}}
 {{- range $found -}}
-{{- if and (hasKey . "castellan.io/ensemble-size") (ne (hasKey . "castellan.io/controllers") $dedicated) -}}
+{{- $quorum := get . "castellan.io/ensemble-size" -}}
+{{- if and $quorum (ne (hasSuffix "-dedicated" $quorum) $dedicated) -}}
 {{- fail (printf "kraft.dedicatedControllers is %t, but %s or its volumes were created with %t. The new controllers would not have the cluster's metadata. Restore the value, or install under another name" $dedicated $name (not $dedicated)) -}}
 {{- end -}}
 {{- end -}}

@@ -97,7 +97,7 @@
 {{- fail "The installed pods are from a chart without brokerCount, and admit no further ones. Upgrade without brokerCount, wait for the rollout, and then set it" -}}
 {{- end -}}
 {{- range $labels := list (dig "spec" "selector" "matchLabels" dict $installed) (dig "metadata" "labels" dict $claim) -}}
-{{- $size := get $labels "castellan.io/ensemble-size" -}}
+{{- $size := get $labels "castellan.io/ensemble-size" | trimSuffix "-dedicated" -}}
 {{- if and $size (ne $size (toString $replicas)) -}}
 {{- fail (printf "replicaCount is %d, but %s or its volumes were created with %s. Changing it can lose the cluster's metadata. Set replicaCount=%s, and use brokerCount to add or remove brokers" $replicas $name $size $size) -}}
 {{- end -}}

@@ -34,7 +34,7 @@ spec:
     metadata:
       labels:
         {{- include "castellan.labels" . | nindent 8 }}
-        {{- include "castellan.quorumLabels" . | nindent 8 }}
+        {{- include "castellan.quorumLabel" . | nindent 8 }}
         {{- if include "castellan.metricsPort" . }}
         castellan.io/metrics: {{ $name | quote }}
         {{- end }}
