@@ -29,8 +29,6 @@ class KubeControllersTest {
         HelmRelease.SASL,
         HelmRelease.AMQP,
         """
-        brokerCount: 1
-        config: {default.replication.factor: 1}
         zones: {enabled: true}
         podLabels: {topology.kubernetes.io/zone: a}
         external: {enabled: true, firstNodePort: 31692}
@@ -44,13 +42,14 @@ class KubeControllersTest {
     // The rollout replaces this pod first, and needs its vote for the next two.
     namespace.kubectl("delete", "pvc", "metadata-castellan-controller-2", "--wait=false").output();
     release.upgrade("controller: {resources: {requests: {cpu: 10m}, limits: {memory: 512Mi}}}");
-    release.upgrade("brokerCount: 2");
-    assertEquals(2, release.client().brokers().size());
-    release.castellan("drain", "1", "--execute").output();
-    release.upgrade("brokerCount: 1");
+    release.upgrade("brokerCount: 4");
+    assertEquals(4, release.client().brokers().size());
+    release.castellan("drain", "3", "--execute").output();
+    release.upgrade("brokerCount: 3");
 
     assertEquals(brokers, release.containerIds());
     load.assertNoOutage();
+    load.stop();
     load.verify();
   }
 
