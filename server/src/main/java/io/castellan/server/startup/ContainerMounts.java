@@ -4,6 +4,7 @@ import io.castellan.server.storage.MountPoints;
 import io.castellan.server.storage.MountPoints.Mount;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -47,7 +48,11 @@ final class ContainerMounts {
   ContainerMounts(Path root) {
     this.root = root;
     for (Mount mount : MountPoints.mounts(file(Path.of(MountPoints.TABLE)))) {
-      mounts.put(Path.of(mount.point()), mount);
+      try {
+        mounts.put(Path.of(mount.point()), mount);
+      } catch (InvalidPathException ignored) {
+        // The locale cannot encode the name, so no data directory is below it.
+      }
     }
   }
 

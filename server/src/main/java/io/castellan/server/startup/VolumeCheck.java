@@ -77,8 +77,9 @@ public final class VolumeCheck {
   private static List<DataDir> dataDirs(ServerConfig config, Map<String, String> environment) {
     List<DataDir> dirs = new ArrayList<>();
     if (config.broker() != null) {
-      String contents = config.amqp() == null ? "Kafka's data" : "Kafka's and AMQP's data";
       for (Path dir : config.broker().logs().dirs()) {
+        boolean hasAmqp = dirs.isEmpty() && config.amqp() != null;
+        String contents = hasAmqp ? "Kafka's and AMQP's data" : "Kafka's data";
         String name = dirs.isEmpty() ? "kafka" : "kafka" + (dirs.size() + 1);
         dirs.add(new DataDir(contents, dir, LOG_DIRS, name, KAFKA_FILE));
       }
@@ -156,9 +157,7 @@ public final class VolumeCheck {
 
   private String adviceToUse(Path volume, DataDir dir, List<Path> unused) {
     Path target = volume.resolve(dir.name);
-    if (dir.marker != null
-        && unused.contains(volume)
-        && Files.exists(mounts.file(volume.resolve(dir.marker)))) {
+    if (unused.contains(volume) && holdsDataLike(dir, volume)) {
       target = volume; // Another image, or an earlier setting, has left its data there.
     } else if (!mounts.pointOf(target).equals(volume)) {
       target = volume.resolve(dir.name + "-data");
@@ -179,6 +178,14 @@ public final class VolumeCheck {
     if (pointOf(dir).startsWith(volume)) {
       finding += ", because the mount at " + pointOf(dir) + " covers that part of " + volume;
     }
-    return "%s. To use %s, %s and move any existing data there".formatted(finding, volume, change);
+    String move =
+        holdsDataLike(dir, target)
+            ? "but copy nothing over the data that is already there"
+            : "and move any existing data there";
+    return "%s. To use %s, %s %s".formatted(finding, volume, change, move);
+  }
+
+  private boolean holdsDataLike(DataDir dir, Path other) {
+    return dir.marker != null && Files.exists(mounts.file(other.resolve(dir.marker)));
   }
 }

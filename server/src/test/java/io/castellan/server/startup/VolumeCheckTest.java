@@ -114,7 +114,14 @@ class VolumeCheckTest {
     Files.createSymbolicLink(container.path("/link"), Path.of("claim"));
 
     assertEquals(List.of(), warnings(broker("/link/new")));
-    assertWarns(broker("/claimed"), "set log.dirs=/claim ");
+    assertWarns(broker("/claimed"), "set log.dirs=/claim but copy nothing over the data");
+  }
+
+  @Test
+  void ignoresAMountThatJavaCannotName() throws IOException {
+    Files.writeString(table, "2 1 8:1 / /a\\000 rw - ext4 none rw\n", APPEND);
+
+    assertWarns(broker("/image/kafka"), "PersistentVolumeClaim at /image/kafka");
   }
 
   @Test
@@ -138,9 +145,9 @@ class VolumeCheckTest {
         new ServerConfig(zooKeeper, null, null, List.of()),
         "dataDir=/one/zookeeper ",
         "dataLogDir=/one/txnlog ");
-    assertWarns(
-        NOTHING.withAmqp(AmqpConfig.of(Map.of(), container.path("/amqp"))),
-        "RABBITMQ_MNESIA_BASE=/one/mnesia ");
+    AmqpConfig amqp = AmqpConfig.of(Map.of(), container.path("/amqp"));
+    assertWarns(NOTHING.withAmqp(amqp), "RABBITMQ_MNESIA_BASE=/one/mnesia ");
+    assertWarns(broker("/a,/b").withAmqp(amqp), "and AMQP's data in /a", "Kafka's data in /b");
   }
 
   /** A second variable for the same key would stop the server from starting. */
