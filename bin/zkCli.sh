@@ -15,9 +15,9 @@ java_command+=("-Dlogback.configurationFile=$logback" "-Dzookeeper.log.dir=${ZOO
 # ZOO_LOG4J_PROP is LEVEL,APPENDER. The default configuration has only a console appender, so only the level applies.
 [ -z "${ZOO_LOG4J_PROP:-}" ] || java_command+=("-Dzookeeper.console.threshold=${ZOO_LOG4J_PROP%%,*}")
 [ -z "${ZK_CLIENT_HEAP:-}" ] || heap=${ZK_CLIENT_HEAP}m
-options="${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-} ${CASTELLAN_TOOL_OPTS:-}"
-fit_tool "$heap" "${ZK_CLIENT_HEAP:+-Xmx$heap} $options"
+user_options="${CLIENT_JVMFLAGS:-} ${JVMFLAGS:-} ${CASTELLAN_TOOL_OPTS:-}"
+fit_tool "$heap" "${ZK_CLIENT_HEAP:+-Xmx$heap} $user_options"
 add_class_path "${jars[@]}"
-add_options "-Xmx$heap $fit_flags $options"
+add_options "-Xmx$heap $fit_flags $user_options"
 protect_server
 exec "${java_command[@]}" "$main_class" "$@"

@@ -52,8 +52,10 @@ fit_tool() {
   # Each thread would keep a direct buffer as large as its largest response.
   fit_flags+=" -Djdk.nio.maxCachedBufferSize=$((direct * 1048576 / 4))"
   ((java_major <= newest_known_java)) || return 0
-  # The optimizing compiler takes tens of megabytes. A client whose network thread has run out of memory would hang.
-  fit_flags+=" -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -XX:+DisplayVMOutputToStderr"
+  # The optimizing compiler takes tens of megabytes. A mirror needs it to keep up with its source, above all over TLS.
+  [ "${command:-}" = mirror ] || fit_flags+=" -XX:TieredStopAtLevel=1"
+  # A client whose network thread has run out of memory would hang.
+  fit_flags+=" -XX:+ExitOnOutOfMemoryError -XX:+DisplayVMOutputToStderr"
   # At a random address, the class data archive is rewritten and takes 50 MiB. At its own, it stays in the page cache.
   fit_flags+=" -XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0"
   ((available_cores <= 2)) || fit_flags+=" -XX:ActiveProcessorCount=2" # Threads and buffer pools multiply with the cores.
@@ -77,7 +79,7 @@ watch_memory() {
 # Call it just before a tool replaces this shell. Sizes alone cannot protect a server in the same container: it may grow, and more tools
 # may start. The kernel would then kill the largest process, or under Kubernetes with cgroup v2 all of them.
 protect_server() {
-  local free_mib init="" tool watcher
+  local free_mib init="" watcher
   [[ -n $memory_limit_mib && -d $CASTELLAN_HOME/docker ]] && ! can_swap || return 0
   find_free_memory
   ((memory_limit_mib - free_mib >= 32)) || return 0 # The tool is alone.
@@ -90,8 +92,8 @@ protect_server() {
   read -r init 2>/dev/null <"${CASTELLAN_PROC_ROOT:-/proc}/1/comm" || true
   case $init in
     tini | *init | catatonit | pause | bash | sh)
-      tool=$BASHPID
-      exec {watcher}> >(watch_memory "$tool" >/dev/null)
+      # Every script sources this file, and before 5.1 a Bash that runs as "sh" cannot parse this command.
+      eval "exec {watcher}> >(watch_memory $BASHPID >/dev/null)"
       ;;
   esac
 }

@@ -110,7 +110,7 @@ find_client_options() {
 find_check_command() {
   local word words
   drop_server_options
-  fit_tool 256m ""
+  fit_tool 256m "${CASTELLAN_TOOL_OPTS:-}"
   split_words "$(tool_flags 256m "") $fit_flags"
   check_command=("$JAVA" "${words[@]}" ${archive_flags[@]+"${archive_flags[@]}"})
   for word; do

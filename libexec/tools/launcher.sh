@@ -213,13 +213,17 @@ add_kafka_logging() {
   add_options "${KAFKA_LOG4J_OPTS:-}"
 }
 
+# Whether the selected class is MirrorMaker, a Connect worker or an application. Only its operator knows how much memory that needs.
+is_service() {
+  [[ $main_class == *.MirrorMaker || ! $main_class =~ ^(kafka|org\.apache\.(kafka\.(tools|shell)|zookeeper))\. ]]
+}
+
 # kafka_command [LOGGING [OPTIONS]]: sets java_command for the selected class, from the variables that Kafka's scripts read.
 # The caller adds the options afterwards.
 kafka_command() {
   local jmx=${KAFKA_JMX_OPTS:-} fit_flags=""
   start_command
-  # A Connect worker is a server, whose needs depend on its plug-ins.
-  [[ -n ${KAFKA_HEAP_OPTS:-} || ${1:-} == connect ]] ||
+  [ -n "${KAFKA_HEAP_OPTS:-}" ] || is_service ||
     fit_tool "$heap" "${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_OPTS:-} ${CASTELLAN_TOOL_OPTS:-} ${2:-}"
   add_options "${KAFKA_HEAP_OPTS:--Xmx$heap} $fit_flags ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_GC_LOG_OPTS:-}"
   if [ -n "${JMX_PORT:-}" ]; then
@@ -288,9 +292,9 @@ link_file_connectors() {
   for jar in "${jars[@]}"; do
     [[ $jar != */connect-file-* ]] || break
   done
-  while read -r name; do
+  grep '^plugin\.path' -- "$1" | grep -oE 'libs/connect-file-[0-9.]+jar' | while read -r name; do
     [ -e "$CASTELLAN_HOME/$name" ] || ln -sf "$jar" "$CASTELLAN_HOME/$name" 2>/dev/null
-  done < <(grep '^plugin\.path' -- "$1" | grep -oE 'libs/connect-file-[0-9.]+jar')
+  done
 }
 
 # run_connect_worker TOOL NAME [-daemon] ARGUMENT...

@@ -146,6 +146,18 @@ class SourceTreeHygieneTest {
     assertEquals(Set.of(), undocumented);
   }
 
+  /** People type "sh zkServer.sh". On macOS and RHEL 8, that is a Bash which cannot parse one. */
+  @Test
+  void launchersHaveNoProcessSubstitution() {
+    assertEquals(
+        List.of(),
+        linesWith(
+            Pattern.compile("(?m)^(?! *eval ).* [<>]\\("),
+            file ->
+                (relative(file).startsWith("bin") || relative(file).startsWith("libexec"))
+                    && !file.endsWith("castellan-package.sh")));
+  }
+
   @Test
   void filesHaveUnixLineEndings() {
     assertEquals(

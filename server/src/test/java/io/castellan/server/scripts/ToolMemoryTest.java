@@ -46,7 +46,7 @@ class ToolMemoryTest {
             "castellan backup",
             "castellan check --from-env",
             "kafka-topics.sh",
-            "kafka-run-class.sh Main",
+            "kafka-run-class.sh kafka.tools.StateChangeLogMerger",
             "zkCli.sh",
             "zookeeper-shell.sh z",
             "rabbitmqctl status")) {
@@ -65,7 +65,8 @@ class ToolMemoryTest {
 
   @Test
   void usersSizesWin() throws Exception {
-    assertEquals("-Xmx256m", heapOf("kafka-run-class.sh -Xms200m Main"));
+    assertEquals(
+        "-Xmx256m", heapOf("kafka-run-class.sh -Xms200m kafka.tools.StateChangeLogMerger"));
     release.environment.put("KAFKA_HEAP_OPTS", "-Xmx201m");
     assertEquals("-Xmx201m", heapOf("kafka-topics.sh"));
     release.environment.put("ZK_CLIENT_HEAP", "202");
@@ -73,6 +74,19 @@ class ToolMemoryTest {
     assertEquals("-Xmx202m", heapOf("zkTxnLogToolkit.sh log"));
     release.environment.put("CASTELLAN_OPTS", "-Xmx203m");
     assertEquals("-Xmx203m", heapOf("castellan backup"));
+    release.environment.put("CASTELLAN_TOOL_OPTS", "-Xmx256m");
+    assertEquals("-Xmx256m", heapOf("castellan check --from-env"));
+  }
+
+  @Test
+  void servicesAreNotSlowedDown() throws Exception {
+    assertEquals("-Xmx256m", heapOf("kafka-mirror-maker.sh"));
+    assertEquals("-Xmx256m", heapOf("kafka-run-class.sh com.example.Application"));
+    assertEquals(
+        "-Xmx2g", heapOf("kafka-run-class.sh org.apache.kafka.connect.cli.ConnectDistributed"));
+
+    assertEquals("-Xmx128m", heapOf("castellan mirror"));
+    assertEquals("-XX:TieredStopAtLevel=4", lastOption("-XX:TieredStopAtLevel"));
   }
 
   @Test
@@ -133,11 +147,15 @@ class ToolMemoryTest {
         "anon %d\nfile %d\nactive_anon 99999999\n".formatted(mib << 20, (256 - mib) << 20));
   }
 
-  /** Returns the last maximum, which is the one that counts. */
   private String heapOf(String command) throws Exception {
     release.succeed(command.split(" "));
+    return lastOption("-Xmx");
+  }
+
+  /** The last one counts. */
+  private String lastOption(String prefix) throws IOException {
     return release.arguments().stream()
-        .filter(word -> word.startsWith("-Xmx"))
+        .filter(word -> word.startsWith(prefix))
         .reduce("", (first, last) -> last);
   }
 }
