@@ -1,17 +1,19 @@
 # Tells castellan-rollout where the pod $name stands at the time $now. The input is Kubernetes' responses for the StatefulSet, its lock
-# and its pods. The output is shell assignments, or nothing if a response is an error.
+# and its pods, of which the first $voters vote. The output is shell assignments, or nothing if a response is an error.
 
 def ordinal: split("-") | last | tonumber;
 
 def pod($revision):
-  (.status.conditions // [] | map(select(.type == "Ready")) | first) as $condition
+  (.status.conditions // [] | INDEX(.type)) as {Ready: $condition, ContainersReady: $containers}
   | .metadata
   | {
       name, uid,
       id: "\(.name)/\(.uid)",
       owned: has("ownerReferences"),
-      updated: (.labels["controller-revision-hash"] == $revision),
+      updated: ($revision == null or .labels["controller-revision-hash"] == $revision),
       ready: ($condition.status == "True"),
+      # Only the kubelet sets this, so the death of a node does not.
+      failing: ($containers.status == "False"),
       since: ($condition.lastTransitionTime // .creationTimestamp | fromdate),
       created: (.creationTimestamp | fromdate),
       grace: .deletionGracePeriodSeconds,
@@ -34,8 +36,17 @@ def stranded($self):
   end
   | map(select(.ready or .updated or .deleted | not));
 
+# What the ready peers may need $self for, although it is not ready. Of broken pods that wait for each other, the first name goes first.
+def needed_for($self; $replicas):
+  map(select(.ready or (.failing and .deleted and .deleted <= $now - 30 and .name > $self.name))) as $staying
+  | if all(.ready | not) or ($staying | length) + 1 == $replicas then "nothing"
+    elif $voters > 1 and ($name | ordinal) < $voters and ($staying | map(select(.name | ordinal < $voters)) | length) * 2 < $voters then "quorum"
+    else "replicas"
+    end;
+
 .[0] as $set
 | .[1] as $lock
+| (last.kind == "StatefulSet") as $recreated
 | ($set.spec and ($name | ordinal) >= $set.spec.replicas) as $removed
 | if $removed then "all_stop=true" else
     select(all(.kind != "Status" or .code == 404))
@@ -43,14 +54,17 @@ def stranded($self):
     | (map(select(.name == $name)) | first) as $self
     | map(select(.name != $name))
     # A StatefulSet that was deleted without its pods is about to be created again.
-    | select($set.spec or $self.owned != false)
+    | select($set.spec or ($self.owned == false or $recreated | not))
     | ($set.spec.updateStrategy | if .type == "RollingUpdate" then .rollingUpdate.partition // 0 else infinite end) as $partition
+    # A broker beside dedicated controllers can serve alone, so peers that are only missing or new prove nothing.
+    | ($voters == 0 and $set.spec.replicas > 1 and all(.deleted | not)) as $serves_alone
 
     # The container stops although its pod is not being deleted, as after a failed liveness probe, or the pod was deleted by force.
     | @sh "unplanned=\($self.deleted == null) uid=\($self.uid) grace=\($self.grace // 0)",
-      @sh "all_stop=\($self.deleted != null and all(deleted_with($self)))",
-      @sh "peers_ready=\(if all(.ready) then "all" elif any(.ready) then "some" else "none" end)",
-      @sh "repairs=(\(stranded($self) | map(select(.name | ordinal >= $partition) | .id)))",
+      @sh "all_stop=\($self.deleted != null and all(deleted_with($self)) and ($serves_alone | not))",
+      @sh "peers_ready=\(all(.ready)) needed_for=\(needed_for($self; $set.spec.replicas))",
+      # While this pod serves, the others may be voting. Deleted together, they would stop together.
+      @sh "repairs=(\(stranded($self) | map(select(.name | ordinal >= $partition) | .id) | if $self.ready then .[:1] else . end))",
       # The lock is free once its holder is gone.
       @sh "holder=\(map(select(.id == $lock.data.pod) | .name) | first // "") held_since=\($lock.data.time | tonumber? // 0 | floor)",
       @sh "lock_version=\($lock.metadata.resourceVersion // "")"

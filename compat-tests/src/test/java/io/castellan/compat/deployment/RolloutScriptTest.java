@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs castellan-rollout as the last of three pods. Files stand in for Kubernetes, DNS, the server
- * and the clock.
+ * Runs castellan-rollout as the third pod. Files stand in for Kubernetes, DNS, the server and the
+ * clock.
  */
 @EnabledOnOs(OS.LINUX)
 class RolloutScriptTest {
@@ -28,8 +28,10 @@ class RolloutScriptTest {
   private static final String WAITED = "grace period is running out";
   private static final String SAFE = "can do without";
   private static final String NOT_FOUND = "{'kind': 'Status', 'code': 404}";
+  private static final String UNAVAILABLE = "{'kind': 'Status', 'code': 503}";
 
   private final Path root;
+  private int voters = 3;
 
   @BeforeAll
   static void requireJq() {
@@ -45,13 +47,15 @@ class RolloutScriptTest {
         case $* in
           *DELETE*) echo $object >>deleted ;;
           *PATCH*) [[ $* == *resourceVersion???\\"$(<version)\\"* ]] ;;
-          *) cat $object ;;
+          *) cat $object; [ ! -e $object.next ] || mv $object.next $object ;;
         esac""");
-    program("castellan-health", "[ $1 = can-stop ] || exit $(<$1); exit $(<answer)");
+    program("castellan-health", "[ $1 = can-stop ] || exit $(<$1); cat verdict; exit $(<answer)");
     program("date", "cat clock");
     program("sleep", "[ $1 != 2 ] || echo $(($(<clock) + 31)) >clock");
-    program("hostname", "echo c-2.c-headless.streams.svc.cluster.local");
-    program("getent", "grep -qw ${2%%.*} names");
+    program("hostname", "[ $1 = --fqdn ] && echo c-2.c.streams.svc.local || echo 192.0.2.10");
+    program("getent", "grep -qw ${2%%.*} names && echo $(<address) $2");
+    write("address", "192.0.2.10");
+    write("verdict", "");
     write("names", "c-2 kubernetes");
     write("clock", NOW);
     write("token", "secret");
@@ -91,6 +95,7 @@ class RolloutScriptTest {
   @ParameterizedTest
   @CsvSource({
     "stop, down, ready, ready deleted, c-0",
+    "stop, down, down, ready deleted, c-0",
     "stop, down updated, down, ready deleted, ''",
     "start, down, down, down updated new, c-0 c-1",
     "start, down, ready, down updated new, ''",
@@ -137,6 +142,7 @@ class RolloutScriptTest {
     "false, 0, down, is not ready",
     "true, 0, ready, is not ready",
     "true, 1, down, is not ready",
+    "true, 0, missing, " + WAITED,
     "true, 0, down, " + WAITED
   })
   void brokenServerStopsUnlessItsVoteMayCount(
@@ -163,6 +169,73 @@ class RolloutScriptTest {
     assertStops(outcome);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "5, ready/ready/down deleted/down/ready, no quorum, is not ready",
+    "5, ready/ready/down deleted/down/ready, a-0 would have 1, " + WAITED,
+    "5, ready/down/down deleted/down/ready, no quorum, " + WAITED,
+    "0, ready/down/down deleted, no quorum, is not ready",
+    "3, ready/down/down deleted/ready/ready, no quorum, " + WAITED,
+    "3, ready/ready/down deleted/failing waiting, a-0 would have 1, is not ready",
+    "3, ready/ready/down deleted/down waiting, a-0 would have 1, " + WAITED,
+    "3, ready/failing waiting/down deleted, no quorum, " + WAITED,
+  })
+  void brokenServerWaitsForAnotherOnlyIfThatHelps(
+      int voters, String pods, String verdict, String outcome) throws IOException {
+    this.voters = voters;
+    String[] states = pods.split("/", -1);
+    statefulSet(states.length, "");
+    pods(states);
+    write("ready", 1);
+    write("verdict", verdict);
+    assertStops(outcome);
+  }
+
+  @Test
+  void lastBrokerOfDedicatedControllersWaits() throws IOException {
+    voters = 0;
+    pods("missing", "down new", "ready deleted");
+    assertStops(WAITED);
+    pods("missing", "ready deleted", "ready deleted");
+    assertStops("together");
+  }
+
+  @Test
+  void apiServerThatFailsOnceChangesNothing() throws IOException {
+    write("answer", 0);
+    lock("c-1/uid", NOW);
+    respondOnce(UNAVAILABLE);
+    assertStops(WAITED);
+
+    pods("down", "down", "down updated new");
+    respondOnce(UNAVAILABLE);
+    rollout("start").output();
+    assertEquals("c-0 c-1", deleted());
+  }
+
+  @Test
+  void apiServerThatNeverRespondsLeavesItToTheServer() throws IOException {
+    write("answer", 0);
+    write("c", UNAVAILABLE);
+    assertStops(SAFE);
+  }
+
+  @Test
+  void statefulSetThatIsCreatedAgainStopsNoPod() throws IOException {
+    pods("down", "ready", "ready deleted");
+    write("c", Files.readString(root.resolve("c")).replace("updateRevision", "none"));
+    respondOnce(NOT_FOUND);
+    assertStops(WAITED);
+    assertEquals("", deleted());
+  }
+
+  @Test
+  void podWithoutATokenStopsWhenASuccessorHasItsName() throws IOException {
+    write("token", "");
+    write("address", "192.0.2.1");
+    assertStops("by force");
+  }
+
   @Test
   void orphanWaitsButARemovedPodDoesNot() throws IOException {
     statefulSet(2, "");
@@ -186,6 +259,11 @@ class RolloutScriptTest {
     }
   }
 
+  private void respondOnce(String forStatefulSet) throws IOException {
+    Files.move(root.resolve("c"), root.resolve("c.next"));
+    write("c", forStatefulSet);
+  }
+
   private void assertStops(String reason) {
     ExternalCommand.Result result = rollout("stop", "60", "120").run();
     assertEquals("", result.err());
@@ -196,6 +274,8 @@ class RolloutScriptTest {
     return ExternalCommand.of(
             "env", "-C", root.toString(), "PATH=" + root + ":" + System.getenv("PATH"))
         .with("POD_NAME=c-2", "TMPDIR=.", "CASTELLAN_ACCOUNT_DIR=.", "CASTELLAN_READY_FILE=server")
+        .with("QUORUM_SIZE=" + Math.max(voters, 3))
+        .with("KAFKA_PROCESS_ROLES=" + (voters == 0 ? "broker" : ""))
         .with(RenderedHelmChart.DIRECTORY.resolve("../../docker/bin/castellan-rollout").toString())
         .with(arguments);
   }
@@ -221,11 +301,12 @@ class RolloutScriptTest {
           state.contains("missing")
               ? NOT_FOUND
               : """
-          {'kind': 'Pod', 'status': {'conditions': [{'type': 'Ready', 'status': '%s'}]}, 'metadata':
+          {'kind': 'Pod', 'status': {'conditions': [{'type': 'Ready', 'status': '%s'}, {'type': 'ContainersReady', 'status': '%s'}]}, 'metadata':
             {'name': 'c-%d', 'uid': 'uid', 'creationTimestamp': '%s', 'labels': {'controller-revision-hash': '%s'}%s}}
           """
                   .formatted(
                       state.contains("ready") ? "True" : "False",
+                      state.contains("failing") ? "False" : "True",
                       ordinal,
                       Instant.ofEpochSecond(state.contains("new") ? NOW : 0),
                       state.contains("updated") ? "b" : "a",
@@ -236,7 +317,7 @@ class RolloutScriptTest {
   private void statefulSet(int replicas, String strategy) throws IOException {
     write(
         "c",
-        "{'spec': {'replicas': %d, 'updateStrategy': {%s}}, 'status': {'updateRevision': 'b'}}"
+        "{'kind': 'StatefulSet', 'spec': {'replicas': %d, 'updateStrategy': {%s}}, 'status': {'updateRevision': 'b'}}"
             .formatted(replicas, strategy));
   }
 
