@@ -23,7 +23,7 @@ case $1 in
     [[ $LOCATION == s3://* ]] || (umask 077 && mkdir -p "$LOCATION")
     await_service $WAIT_SECONDS
     # It also fails if the location has another cluster's backups, so a new, empty cluster prunes none of them.
-    castellan backup --to "$LOCATION" "${store[@]}" "${servers[@]}" "${@:2}" ||
+    castellan backup --to "$LOCATION" --allow-empty "${store[@]}" "${servers[@]}" "${@:2}" ||
       fail "the backup failed, so nothing was pruned. Options go into backup.extraArgs, and a new cluster needs a new backup.prefix"
     [ -z "$KEEP_LAST$KEEP_WITHIN" ] ||
       exec castellan backup prune --from "$LOCATION" "${store[@]}" ${KEEP_LAST:+--keep-last "$KEEP_LAST"} ${KEEP_WITHIN:+--keep-within "$KEEP_WITHIN"}

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # "helm test": runs "castellan smoke-test" as an application would, through the clients' Service. If the release's Secrets have no user
-# who may do that, the nodes' login lends it a user or an ACL for the test's own random names.
+# who may do that, the nodes' login lends it a user or an ACL for the test's own names.
 # shellcheck source-path=SCRIPTDIR
 . "${BASH_SOURCE[0]%/*}/client.sh"
 
 readonly CONFIG=/run/castellan/client.properties
 readonly NODE_CONFIG=/run/castellan/node.properties
 readonly KEY_STORE=/run/castellan/keystore.pem
+readonly PREFIX=__helm-test-
 
-name=__helm-test-$(openssl rand -hex 4)
 user="" lent_user="" lent_acl=""
 
 as_node() {
@@ -17,8 +17,8 @@ as_node() {
 
 clean_up() {
   local status=$?
-  [ -z "$lent_acl" ] || as_node acl delete --topic "$name" --prefix --if-exists --yes 2>/tmp/errors || { cat /tmp/errors && status=1; }
-  [ -z "$lent_user" ] || as_node user delete "$name" --if-exists --yes 2>/tmp/errors || { cat /tmp/errors && status=1; }
+  [ -z "$lent_acl" ] || as_node acl delete --topic $PREFIX --prefix --if-exists --yes 2>/tmp/errors || { cat /tmp/errors && status=1; }
+  [ -z "$lent_user" ] || as_node user delete "$user" --if-exists --yes 2>/tmp/errors || { cat /tmp/errors && status=1; }
   exit $status
 }
 
@@ -34,7 +34,7 @@ configure_sasl() {
     done
     password=$(<"$SECRETS/kafka-users/$user")
   else
-    user=$name lent_user=yes mechanism=${MECHANISMS%%,*} module=scram.Scram password=$(openssl rand -hex 24)
+    user=$PREFIX$(openssl rand -hex 4) lent_user=yes mechanism=${MECHANISMS%%,*} module=scram.Scram password=$(openssl rand -hex 24)
     as_node user create "$user" --mechanism "$mechanism" --password-stdin <<<"$password"
   fi
   password=${password//\\/\\\\}
@@ -62,7 +62,7 @@ await_service "$WAIT_SECONDS"
 if [ -n "$SUPER_USERS" ] && ! is_super_user "$user"; then
   lent_acl=yes
   # A certificate's principal depends on the brokers' mapping rules.
-  as_node acl create --principal "User:${user:-*}" --operation all --topic "$name" --prefix
+  as_node acl create --principal "User:${user:-*}" --operation all --topic $PREFIX --prefix
 fi
 
 [ -z "$ZOOKEEPER_IS_CLOSED" ] || echo "ZooKeeper: skipped, because only the brokers can reach it without zookeeper.existingSecret."
@@ -70,4 +70,4 @@ servers=(--bootstrap-server "$(service_host):9092")
 [ -z "$ZOOKEEPER_PORT" ] || servers+=(--zookeeper "$(service_host):$ZOOKEEPER_PORT")
 [ -z "$AMQP_PORT" ] || servers+=(--amqp-uri "$(service_url amqp "$AMQP_PORT")" "--vhost=$VHOST")
 [ -z "$REGISTRY_PORT" ] || servers+=(--schema-registry "$(service_url http "$REGISTRY_PORT")")
-castellan smoke-test "${servers[@]}" --command-config $CONFIG --prefix "$name-" --wait "$WAIT_SECONDS"
+castellan smoke-test "${servers[@]}" --command-config $CONFIG --prefix $PREFIX --wait "$WAIT_SECONDS"

@@ -64,6 +64,7 @@ class KubeJobsTest {
     namespace.kubectl("delete", "pods,pvc", ofRelease, "--grace-period=1").output();
     release.installCommand(values).output();
     assertHas(runJob("backup", "empty", false), "has the backups of cluster", "nothing was pruned");
+    helmTest(true);
     String restored = runJob("restore", "restore", true);
 
     assertEquals(!kraft, restored.matches("(?s).*Restored \\d+ znode.*"), restored);

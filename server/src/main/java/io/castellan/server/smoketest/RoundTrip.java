@@ -1,7 +1,5 @@
 package io.castellan.server.smoketest;
 
-import io.castellan.server.ops.OperationException;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -21,18 +19,5 @@ interface RoundTrip {
     if (received == null || !new String(received, StandardCharsets.ISO_8859_1).contains(sent)) {
       throw new IOException("The message was acknowledged, but could not be read back.");
     }
-  }
-
-  /** Returns a resource that makes a deletion, for which there may be nothing to delete. */
-  static Closeable deleting(Runnable deletion) {
-    return () -> {
-      try {
-        deletion.run();
-      } catch (OperationException e) {
-        if (e.status() != 404) {
-          throw e;
-        }
-      }
-    };
   }
 }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "smoke-test",
     description =
-        "Sends a message to Kafka, and to each other server that is named, and reads it back. It deletes the topic, znode, queue and subject that it creates.")
+        "Sends a message to Kafka, and to each other server that is named, and reads it back. It deletes the topic, znode and queue that it creates, and registers no schema.")
 public final class SmokeTestCommand implements CommandAction {
   private static final RetryBackoff BACKOFF = new RetryBackoff(1_000, 8_000);
 
@@ -96,7 +96,8 @@ public final class SmokeTestCommand implements CommandAction {
     ClusterTarget target = cluster.resolve(call);
     Map<String, String> profile = target.properties();
     Map<String, RoundTrip> trips = new LinkedHashMap<>();
-    trips.put("Kafka", new KafkaRoundTrip(new KafkaClusterClient(call.connect(target))));
+    trips.put(
+        "Kafka", new KafkaRoundTrip(new KafkaClusterClient(call.connect(target)), prefix + "kept"));
     if (zooKeeper != null) {
       trips.put(
           "ZooKeeper",

@@ -79,6 +79,12 @@ public final class BackupTool implements CopyContext.Action {
       description = "Copy all records again, so that these topics need no earlier object")
   boolean isFull;
 
+  @Option(
+      names = "--allow-empty",
+      arity = "0",
+      description = "Back up the ACLs, quotas and users of a cluster that shows no topic")
+  boolean allowsEmpty;
+
   private BackupTool(StoreOptions store) {
     this.store = store;
   }
@@ -180,7 +186,7 @@ public final class BackupTool implements CopyContext.Action {
       }
     }
     if (found.topics().isEmpty()
-        && !(readsRegistry && topics.isEverything())
+        && !((readsRegistry || allowsEmpty) && topics.isEverything())
         && servers.amqp == null
         && servers.zooKeeper == null) {
       throw new IOException(
