@@ -90,7 +90,8 @@ console:
   # The Kafka user with which the console collects history and reads the ACLs. It needs Describe on the cluster, all topics and all
   # groups, and no visitor acts as it. Without one there are no charts, and with acls only those who may describe the cluster get in.
   username: ""
-  # For a SCRAM user, a Secret that has the password under the user's name. By default it is a PLAIN user of sasl.existingSecret.
+  # For a SCRAM user, a Secret that has the password under the user's name, or the user's Secret in provisioning.users.
+  # By default it is a PLAIN user of sasl.existingSecret.
   existingSecret: ""
   # Host names that browsers may use, besides localhost, the Service's and ingress.hostname.
   allowedHosts: []

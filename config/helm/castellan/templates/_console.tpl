@@ -69,6 +69,9 @@ sasl.jaas.config=org.apache.kafka.common.security.{{ if $isScram }}scram.Scram{{
 {{- if and $console.existingSecret (not $console.username) -}}
 {{- fail "console.existingSecret is set, but console.username is empty. Name the user, whose password is under that key of the Secret" -}}
 {{- end -}}
+{{- if eq (toString $console.username) "castellan-node" -}}
+{{- fail "console.username is castellan-node, which is reserved for the nodes. Name another user" -}}
+{{- end -}}
 {{- if and $ingress.enabled (not $ingress.hostname) -}}
 {{- fail "console.ingress.enabled is true, but console.ingress.hostname is empty. Set the name that browsers use" -}}
 {{- end -}}

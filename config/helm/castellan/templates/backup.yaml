@@ -11,6 +11,23 @@
 {{- range $key, $value := $s3 -}}
 {{- if and $value (not $s3.bucket) }}{{ fail (printf "backup.s3.%s is set, but backup.s3.bucket is empty. Name the bucket" $key) }}{{ end -}}
 {{- end -}}
+{{- $fields := regexSplit " +" (regexReplaceAll "/[0-9]+|^@.*" ($values.schedule | default "") "") -1 -}}
+{{- range $index, $field := $fields -}}
+{{- $least := index (list 0 0 1 1 0) $index -}}
+{{- $most := index (list 59 23 31 12 6) $index -}}
+{{- range regexFindAll "[0-9]+" $field -1 -}}
+{{- if or (lt (atoi .) $least) (gt (atoi .) $most) -}}
+{{- fail (printf "backup.schedule has %s in field %d, which takes %d to %d" . (add1 $index) $least $most) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- range $key, $arguments := dict "extraArgs" $values.extraArgs "restore.extraArgs" ($values.restore).extraArgs -}}
+{{- range $arguments -}}
+{{- if regexMatch "^--[a-z-]+ " (toString .) -}}
+{{- fail (printf "backup.%s has %q as one argument. List the option and its value separately" $key .) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 
 {{- $store := list -}}
 {{- with $s3.endpoint }}{{ $store = append $store (print "s3.endpoint.url=" .) }}{{ end -}}

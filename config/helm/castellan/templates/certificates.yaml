@@ -17,6 +17,9 @@
 {{- if and (not $issuer.name) (or $issuer.kind $issuer.group) -}}
 {{- fail "tls.certManager.issuerRef has no name. Name your issuer, or remove issuerRef to get a CA from the chart" -}}
 {{- end -}}
+{{- if and (eq ($issuer.group | default "cert-manager.io") "cert-manager.io") (not (has ($issuer.kind | default "Issuer") (list "Issuer" "ClusterIssuer"))) -}}
+{{- fail "tls.certManager.issuerRef.kind must be Issuer or ClusterIssuer. For an external issuer, also set its group" -}}
+{{- end -}}
 {{- if ge ($values.renewBefore | default "0h" | trimSuffix "h" | atoi) $hours -}}
 {{- fail (printf "tls.certManager.renewBefore must be shorter than the duration of %s" $duration) -}}
 {{- end -}}

@@ -19,7 +19,11 @@
 {{- end -}}
 {{- with $console.username -}}
 {{- $secret := $console.existingSecret | default $.Values.sasl.existingSecret -}}
-{{- $_ := set $volumes "user" (dict "secret" (dict "secretName" $secret "items" (list (dict "key" . "path" "password")))) -}}
+{{- $key := . -}}
+{{- range ($.Values.provisioning).users -}}
+{{- if and (eq .name $console.username) (eq .existingSecret ($console.existingSecret | default "")) }}{{ $key = .passwordKey | default "password" }}{{ end -}}
+{{- end -}}
+{{- $_ := set $volumes "user" (dict "secret" (dict "secretName" $secret "items" (list (dict "key" $key "path" "password")))) -}}
 {{- end -}}
 {{- with $console.configSecret -}}
 {{- $_ := set $volumes "config" (dict "secret" (dict "secretName" .)) -}}

@@ -1,8 +1,13 @@
+{{/* The name of a user's password file. A Job that starts late reads a later revision's list, where a position may be another user's. */}}
+{{- define "castellan.passwordFile" -}}
+user-{{ toJson . | sha256sum | trunc 16 }}
+{{- end -}}
+
 {{/* The file of "castellan provision". */}}
 {{- define "castellan.provisioningFile" -}}
 {{- $users := list -}}
 {{- range .Values.provisioning.users -}}
-{{- $users = append $users (set (pick . "name" "iterations") "passwordFile" (printf "/etc/castellan/passwords/%d" (len $users))) -}}
+{{- $users = append $users (set (pick . "name" "iterations") "passwordFile" (print "/etc/castellan/passwords/" (include "castellan.passwordFile" .))) -}}
 {{- end -}}
 {{- set (pick .Values.provisioning "topics" "acls") "users" $users | toPrettyJson -}}
 {{- end -}}
@@ -12,8 +17,13 @@
 {{- range $list, $items := pick $values "topics" "users" -}}
 {{- $seen := dict -}}
 {{- range $items -}}
-{{- if hasKey $seen .name }}{{ fail (printf "provisioning.%s has %s twice. Remove one" $list .name) }}{{ end -}}
-{{- $_ := set $seen .name true -}}
+{{- $key := ternary (replace "." "_" .name) .name (eq $list "topics") -}}
+{{- if eq (get $seen $key) .name -}}
+{{- fail (printf "provisioning.%s has %s twice. Remove one" $list .name) -}}
+{{- else if hasKey $seen $key -}}
+{{- fail (printf "provisioning.topics has %s and %s, but Kafka takes a dot and an underscore for the same. Rename one" (get $seen $key) .name) -}}
+{{- end -}}
+{{- $_ := set $seen $key .name -}}
 {{- end -}}
 {{- end -}}
 {{- $brokers := int (include "castellan.brokerCount" .) -}}
@@ -72,8 +82,8 @@ true
 {{- $wait := max ($values.waitSeconds | default 270) (ternary 0 3600 (empty $background)) -}}
 {{- /* A missing Secret or key is optional, so that it fails the Job with the user's name instead of keeping its pod from starting. */ -}}
 {{- $sources := list -}}
-{{- range $index, $user := $values.users -}}
-{{- $item := dict "key" (.passwordKey | default "password") "path" (toString $index) -}}
+{{- range $values.users -}}
+{{- $item := dict "key" (.passwordKey | default "password") "path" (include "castellan.passwordFile" .) -}}
 {{- $sources = append $sources (dict "secret" (dict "name" .existingSecret "optional" true "items" (list $item))) -}}
 {{- end -}}
 {{- $volumes := ternary dict (dict "passwords" (dict "projected" (dict "sources" $sources))) (empty $sources) -}}

@@ -95,6 +95,25 @@ class HelmJobsTest {
     assertEquals("true", restore.get("spec", "suspend").text());
   }
 
+  @Test
+  void aPasswordBelongsToItsUserInEveryRevisionAndInTheConsole() {
+    String values =
+        """
+        sasl: {enabled: true, existingSecret: users}
+        console: {enabled: true, username: b, existingSecret: login}
+        provisioning: {enabled: true, users: [%s{name: b, existingSecret: login, passwordKey: own-key}]}
+        """;
+    RenderedHelmChart before =
+        RenderedHelmChart.of(values.replace("%s", "{name: a, existingSecret: a}, "));
+    RenderedHelmChart after = RenderedHelmChart.of(values.replace("%s", ""));
+
+    String path = file(after).get("users").items().get(0).get("passwordFile").text();
+    String job = before.named("Job", "castellan-provision").toString();
+    assertTrue(job.contains("key=own-key, path=" + Path.of(path).getFileName()), job);
+    String console = after.named("Deployment", "castellan-console").toString();
+    assertTrue(console.contains("key=own-key, path=password"), console);
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -107,6 +126,11 @@ class HelmJobsTest {
       provisioning | users: [{name: a, existingSecret: a}]                            | sasl.enabled
       provisioning | acls: [{principal: a, topic: a, producer: true}]                 | acls.enabled
       backup       | schedule: daily                                                  | schedule
+      backup       | schedule: 2 30 * * *                                             | backup.schedule has 30 in field 2
+      backup       | timeZone: "+02:00"                                               | timeZone
+      backup       | resources: {memory: 1Gi}                                         | resources
+      backup       | extraArgs: [--exclude tmp]                                       | as one argument
+      provisioning | topics: [{name: a.b}, {name: a_b}]                               | has a.b and a_b
       backup       | prefix: ../a                                                     | prefix
       backup       | s3: {region: a}                                                  | backup.s3.bucket is empty
       backup       | s3: {bucket: a}, persistence: {existingClaim: a}                 | backup.persistence

@@ -64,6 +64,11 @@ class HelmProductionTest {
           tls: {existingSecret: own}                                    | tls.existingSecret is set too
           tls: {certManager: {renewBefore: 2160h}}                      | renewBefore must be shorter
           tls: {certManager: {issuerRef: {kind: ClusterIssuer}}}        | issuerRef has no name
+          tls: {certManager: {issuerRef: {name: a, kind: Cluster}}}     | issuerRef.kind
+          console: {username: castellan-node}                           | reserved for the nodes
+          metrics: {prometheusRule: {alertLabels: {a-b: c}}}            | alertLabels
+          networkPolicy: {extraIngress: [{ports: [{number: 9999}]}]}    | extraIngress
+          networkPolicy: {clients: {from: [{ipBlock: {cidr: 10/8}}]}}   | cidr
           external: {enabled: true}                                     | tls.certManager.ipAddresses
           """)
   void rejectsInvalidValuesAndNamesTheCause(String values, String expectedError) {

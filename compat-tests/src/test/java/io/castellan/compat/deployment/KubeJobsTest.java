@@ -128,7 +128,9 @@ class KubeJobsTest {
   void helmTestNeedsNoSuperUserAndLeavesNothing(String security) {
     release.install(
         SINGLE, HelmRelease.TLS, HelmRelease.SASL, HelmRelease.AMQP, REGISTRY, security);
-    assertHas(helmTest(true), "Kafka: ok", "AMQP: ok", "Schema registry: ok");
+    String tested = helmTest(true);
+    assertHas(tested, "Kafka: ok", "AMQP: ok", "Schema registry: ok");
+    assertEquals(!security.contains("kraft"), tested.contains("ZooKeeper: skipped"), tested);
     for (String kind : List.of("topic", "user", "acl")) {
       assertEquals("[]", release.castellan(kind, "list", "--json").output().strip(), kind);
     }
