@@ -88,7 +88,7 @@ class HelmProductionTest {
             .get("spec", "template", "spec");
 
     assertEquals(
-        List.of(List.of("ca.crt"), List.of("console")),
+        List.of(List.of("ca.crt", "tls.crt"), List.of("console")),
         pod.get("volumes").items().stream()
             .map(volume -> volume.get("secret"))
             .filter(YamlNode::exists)
