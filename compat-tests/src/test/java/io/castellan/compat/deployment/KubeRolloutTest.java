@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,21 +50,30 @@ class KubeRolloutTest {
     load.longestPause(); // The frozen pod's clients have waited for it.
   }
 
+  /** A finalizer keeps the pod from being replaced, as a dead node does. */
   private void upgradeBesideAMissingPod(ChartLoad load) {
-    namespace.kubectl("create", "quota", "no-pods", "--hard=pods=0").output();
-    namespace.kubectl("delete", "pod", release.pod(0)).output();
-    release.awaitReady(1, 2);
-    Map<Integer, String> running = release.containerIds();
-    assertTrue(release.evict(1).run().err().contains("disruption budget"));
+    setFinalizers("[castellan.io/test]");
+    try {
+      namespace.kubectl("delete", "pod", release.pod(0), "--wait=false").output();
+      KubeNamespace.await("the server to stop", () -> !release.exec(0, "true").succeeds());
+      release.awaitReady(1, 2);
+      assertTrue(release.evict(1).run().err().contains("disruption budget"));
 
-    release.upgradeCommand("podAnnotations: {restart: once}").output();
-    release.awaitLog(2, WAITS);
-    load.verify();
-    assertEquals(running, release.containerIds());
-
-    namespace.kubectl("delete", "quota", "no-pods").output();
+      release.upgradeCommand("podAnnotations: {restart: once}").output();
+      release.awaitLog(2, WAITS);
+      load.verify();
+      release.exec(2, "castellan-health").output();
+    } finally {
+      setFinalizers("null");
+    }
     release.awaitSettled();
     load.assertNoOutage();
+  }
+
+  private void setFinalizers(String yaml) {
+    namespace
+        .kubectl("patch", "pod", release.pod(0), "--patch=metadata: {finalizers: " + yaml + "}")
+        .output();
   }
 
   @Test
