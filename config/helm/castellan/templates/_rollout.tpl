@@ -17,6 +17,14 @@ rollingUpdate: {partition: 0}
 {{- end -}}
 {{- end -}}
 
+{{/* Prints "true" if this upgrade changes the protocol between the pods, so that a rollout cannot finish. */}}
+{{- define "castellan.switchesSecurity" -}}
+{{- $protocol := "INTERNAL:[A-Z_]+" -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "castellan.fullname" .) -}}
+{{- if ne (toJson .spec | regexFind $protocol) (include "castellan.managedBrokerConfig" $ | regexFind $protocol) }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The pods of charts up to 0.4 stop without asking, so their upgrade must not begin while another pod is down. */}}
 {{- define "castellan.validateRollout" -}}
 {{- $name := include "castellan.fullname" . -}}

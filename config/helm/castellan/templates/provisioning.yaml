@@ -69,9 +69,7 @@ true
 {{- else if $installed -}}
 {{- $isDown := lt (dig "status" "readyReplicas" 0 $installed | int) (int $installed.spec.replicas) -}}
 {{- $isSame := lookup "v1" "ConfigMap" .Release.Namespace (print $name "-jobs") | dig "data" "provisioning.json" "" | eq (include "castellan.provisioningFile" .) -}}
-{{- $protocol := "INTERNAL:[A-Z_]+" -}}
-{{- $switches := ne (toJson $installed.spec | regexFind $protocol) (include "castellan.managedBrokerConfig" . | regexFind $protocol) -}}
-{{- if or (and $isDown $isSame) $switches (.Values.rollout).manual }}true{{ end -}}
+{{- if or (and $isDown $isSame) (include "castellan.switchesSecurity" .) (.Values.rollout).manual }}true{{ end -}}
 {{- end -}}
 {{- end -}}
 

@@ -65,6 +65,15 @@ class KubeCredentialsTest {
     bob.produce("events", "a");
   }
 
+  @Test
+  void notesAskForARestartOfAllPodsOnlyWhenTheirSecurityChanges() {
+    String restart = "delete pod -l app.kubernetes.io/instance=castellan --grace-period=";
+    release.install("replicaCount: 1");
+
+    assertFalse(release.upgradeCommand("podLabels: {a: b}").output().contains(restart));
+    assertTrue(release.upgradeCommand(SASL).output().contains(restart));
+  }
+
   private ExternalCommand listTopicsInZooKeeper(String options) {
     String tls =
         "-Dzookeeper.client.secure=true"
