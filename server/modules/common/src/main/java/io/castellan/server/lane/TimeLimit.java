@@ -15,9 +15,7 @@ public final class TimeLimit {
   public static <T> T call(long timeoutMs, Callable<T> task)
       throws IOException, InterruptedException, TimeoutException {
     FutureTask<T> result = new FutureTask<>(task);
-    Thread thread = new Thread(result, "time-limited");
-    thread.setDaemon(true);
-    thread.start();
+    start(result);
     try {
       return result.get(timeoutMs, TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
@@ -28,5 +26,21 @@ public final class TimeLimit {
     } finally {
       result.cancel(true);
     }
+  }
+
+  /** Runs a task on a daemon thread, which finishes it in the background if it takes too long. */
+  public static void runOrDetach(long timeoutMs, Runnable task) {
+    try {
+      start(task).join(timeoutMs);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private static Thread start(Runnable task) {
+    Thread thread = new Thread(task, "time-limited");
+    thread.setDaemon(true);
+    thread.start();
+    return thread;
   }
 }

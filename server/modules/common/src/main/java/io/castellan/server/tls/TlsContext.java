@@ -2,6 +2,7 @@ package io.castellan.server.tls;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
+import io.castellan.server.lane.TimeLimit;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.Dialer;
 import io.netty.channel.Channel;
@@ -35,6 +36,11 @@ public final class TlsContext {
 
   /** The minimum interval between checks for changed store files. */
   private static final long RELOAD_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
+   * How long a connection between servers waits for a reload before it uses the old stores. The first one after a renewal is often part of an election, which fails if the event loop is held up.
+   */
+  private static final long PEER_RELOAD_WAIT_MS = 500;
 
   /**
    * The TLS implementations for one version of the store files.
@@ -297,7 +303,11 @@ public final class TlsContext {
 
   private Providers current() {
     if (settings.reloads() && changeDetector.haveChanged()) {
-      reload();
+      if (role == Role.PEER) {
+        TimeLimit.runOrDetach(PEER_RELOAD_WAIT_MS, this::reload);
+      } else {
+        reload();
+      }
     }
     return providers;
   }

@@ -1,5 +1,6 @@
 package io.castellan.server.tls;
 
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -9,6 +10,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsSettings.ClientCertificates;
 import io.castellan.server.config.TlsStore;
+import io.castellan.testing.Await;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +24,9 @@ import javax.crypto.Cipher;
 import javax.crypto.EncryptedPrivateKeyInfo;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
+import javax.net.ssl.SSLContext;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -185,6 +190,25 @@ class TlsContextTest {
     ConfigException error =
         assertThrows(ConfigException.class, () -> TlsContext.open(settings(keys, NONE)));
     assertEquals(expected, error.getMessage());
+  }
+
+  @Test
+  @Tag("slow")
+  void slowReloadDoesNotHoldUpAConnectionBetweenServers() throws Exception {
+    Path file = pem("");
+    TlsStore store = keys(file, "", "");
+    TlsContext context = TlsContext.openForPeers(settings(store, store), null);
+    SSLContext old = context.sslContext();
+    Files.setLastModifiedTime(file, FileTime.fromMillis(1));
+    // Sleep to pass the interval between checks of the files.
+    TimeUnit.MILLISECONDS.sleep(1_100);
+
+    // A reload needs this monitor.
+    synchronized (context) {
+      assertSame(old, context.sslContext());
+    }
+
+    Await.until("the reload", () -> !old.equals(context.sslContext()));
   }
 
   @Test
