@@ -38,7 +38,9 @@ public final class TlsContext {
   private static final long RELOAD_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * How long a connection between servers waits for a reload before it uses the old stores. The first one after a renewal is often part of an election, which fails if the event loop is held up.
+   * How long a connection between servers waits for a reload before it uses the old stores. The
+   * first one after a renewal is often part of an election, which fails if the event loop is held
+   * up.
    */
   private static final long PEER_RELOAD_WAIT_MS = 500;
 
