@@ -50,7 +50,7 @@ def needed_for($self; $replicas):
 | ($set.spec and ($name | ordinal) >= $set.spec.replicas) as $removed
 | if $removed then "all_stop=true" else
     select(all(.kind != "Status" or .code == 404))
-    | map(select(.kind == "Pod") | pod($set.status.updateRevision))
+    | map(select(.kind == "Pod") | pod($set.status.updateRevision? // null)) # The status of an error is a string.
     | (map(select(.name == $name)) | first) as $self
     | map(select(.name != $name))
     # A StatefulSet that was deleted without its pods is about to be created again.

@@ -27,8 +27,8 @@ class RolloutScriptTest {
   private static final int NOW = 10_000;
   private static final String WAITED = "grace period is running out";
   private static final String SAFE = "can do without";
-  private static final String NOT_FOUND = "{'kind': 'Status', 'code': 404}";
-  private static final String UNAVAILABLE = "{'kind': 'Status', 'code': 503}";
+  private static final String NOT_FOUND = "{'kind': 'Status', 'status': 'Failure', 'code': 404}";
+  private static final String UNAVAILABLE = "{'kind': 'Status', 'status': 'Failure', 'code': 503}";
 
   private final Path root;
   private int voters = 3;
@@ -163,7 +163,7 @@ class RolloutScriptTest {
   })
   void waitsWithoutKubernetesUntilItsNameIsGone(String names, int answer, String outcome)
       throws IOException {
-    write("c", "{'kind': 'Status', 'code': 401}");
+    write("c", "{'kind': 'Status', 'status': 'Failure', 'code': 401}");
     write("names", names);
     write("answer", answer);
     assertStops(outcome);
