@@ -558,6 +558,24 @@
         <artifactId>micrometer-observation</artifactId>
         <version>1.17.3</version>
       </dependency>
+      <dependency>
+        <groupId>org.eclipse.paho</groupId>
+        <artifactId>org.eclipse.paho.client.mqttv3</artifactId>
+        <version>1.2.5</version>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.paho</groupId>
+        <artifactId>org.eclipse.paho.mqttv5.client</artifactId>
+        <version>1.2.5</version>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.projectreactor.netty</groupId>
+        <artifactId>reactor-netty-core</artifactId>
+        <version>1.3.10</version>
+        <scope>test</scope>
+      </dependency>
       <!-- Apache Kafka's codecs and schemas, as the reference in tests. -->
       <dependency>
         <groupId>org.apache.kafka</groupId>

@@ -40,6 +40,16 @@
     </dependency>
     <dependency>
       <groupId>io.castellan</groupId>
+      <artifactId>castellan-mqtt</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
+      <artifactId>castellan-stomp</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
       <artifactId>castellan-schemas</artifactId>
       <version>${project.version}</version>
     </dependency>
@@ -94,6 +104,20 @@
     </dependency>
     <dependency>
       <groupId>io.castellan</groupId>
+      <artifactId>castellan-mqtt</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
+      <artifactId>castellan-stomp</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
       <artifactId>castellan-console</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
@@ -102,6 +126,16 @@
     <dependency>
       <groupId>com.rabbitmq</groupId>
       <artifactId>amqp-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.eclipse.paho</groupId>
+      <artifactId>org.eclipse.paho.client.mqttv3</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.eclipse.paho</groupId>
+      <artifactId>org.eclipse.paho.mqttv5.client</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

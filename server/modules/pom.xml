@@ -19,6 +19,8 @@
     <module>zookeeper</module>
     <module>kafka</module>
     <module>amqp</module>
+    <module>mqtt</module>
+    <module>stomp</module>
     <module>schemas</module>
     <module>operator</module>
     <module>console</module>
