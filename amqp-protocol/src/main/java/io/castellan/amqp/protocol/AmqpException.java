@@ -28,16 +28,6 @@ public final class AmqpException extends RuntimeException {
     if (ShortString.length(text) <= ShortString.MAX_LENGTH) {
       return text;
     }
-    int room = ShortString.MAX_LENGTH - ELLIPSIS.length();
-    int end = 0;
-    // Whole characters only: some clients fail on a text that is not valid UTF-8.
-    while (true) {
-      int next = text.offsetByCodePoints(end, 1);
-      room -= ShortString.length(text.substring(end, next));
-      if (room < 0) {
-        return text.substring(0, end) + ELLIPSIS;
-      }
-      end = next;
-    }
+    return ShortString.truncate(text, ShortString.MAX_LENGTH - ELLIPSIS.length()) + ELLIPSIS;
   }
 }

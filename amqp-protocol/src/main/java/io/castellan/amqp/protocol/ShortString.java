@@ -28,6 +28,21 @@ public final class ShortString {
     Utf8.write(out, text);
   }
 
+  /** The whole characters that fit in so many bytes. Some clients fail on invalid UTF-8. */
+  public static String truncate(String text, int maxBytes) {
+    if (text.length() <= maxBytes / 3 || length(text) <= maxBytes) {
+      return text;
+    }
+    for (int end = 0, room = maxBytes; ; ) {
+      int next = text.offsetByCodePoints(end, 1);
+      room -= length(text.substring(end, next));
+      if (room < 0) {
+        return text.substring(0, end);
+      }
+      end = next;
+    }
+  }
+
   /** The number of bytes of the text, without the byte that gives the length. */
   public static int length(String text) {
     return Utf8.length(text);

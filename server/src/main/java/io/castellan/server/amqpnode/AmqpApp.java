@@ -39,7 +39,8 @@ final class AmqpApp {
       Consumer<ClusterMembership> onJoining)
       throws IOException, InterruptedException {
     plugins = config.plugins();
-    server = AmqpServer.start(config, cluster, Clock.SYSTEM, onFailure, onJoining);
+    server =
+        AmqpServer.start(config, cluster, Clock.SYSTEM, onFailure, onJoining, FrontEnds::start);
     List<AmqpConfig.Listener> listeners = config.managementListeners();
     int port = listeners.isEmpty() ? 0 : listeners.get(0).address().getPort();
     console =
@@ -73,7 +74,7 @@ final class AmqpApp {
   }
 
   void setPlugins(Set<String> enabled) throws IOException {
-    management().setPlugins(enabled);
+    server.setPlugins(enabled);
     plugins = Set.copyOf(enabled);
   }
 

@@ -6,6 +6,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqpnode.FrontEnds;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.kafka.broker.KafkaBroker;
@@ -124,7 +125,8 @@ public final class AmqpTestCluster implements AutoCloseable {
             broker(node).logCluster(),
             Clock.SYSTEM,
             this::onFailure,
-            onJoining));
+            onJoining,
+            FrontEnds::start));
   }
 
   /** Stops a node's AMQP server, and leaves its broker running. */

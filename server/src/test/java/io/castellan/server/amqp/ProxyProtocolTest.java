@@ -11,7 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultSaslConfig;
 import io.castellan.amqp.protocol.ProtocolHeader;
-import io.castellan.server.amqp.connection.ConnectionInfo;
+import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.tls.TestIdentity;
 import io.castellan.server.tls.TlsContext;

@@ -1,17 +1,24 @@
 package io.castellan.server.amqp;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.Topology;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.config.AmqpConfig;
-import io.castellan.server.amqp.connection.Connections;
-import io.castellan.server.amqp.connection.ProxyHeader;
+import io.castellan.server.amqp.config.PluginPort;
+import io.castellan.server.amqp.config.Plugins;
+import io.castellan.server.amqp.connection.AmqpConnection;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Parameter;
 import io.castellan.server.amqp.definition.Definition.Permission;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.Passwords;
+import io.castellan.server.amqp.frontend.ClientKind;
+import io.castellan.server.amqp.frontend.Connections;
+import io.castellan.server.amqp.frontend.FrontEnd;
+import io.castellan.server.amqp.listener.ClientListeners;
 import io.castellan.server.amqp.management.Management;
 import io.castellan.server.amqp.stream.KafkaBridge;
 import io.castellan.server.lane.Clock;
@@ -19,23 +26,21 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.net.ServerSocketListener;
-import io.castellan.server.tls.ListenerTlsMode;
-import io.castellan.server.tls.TlsContext;
-import io.castellan.server.tls.TlsHandshakeListener;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelInitializer;
-import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,15 +58,23 @@ public final class AmqpServer implements AutoCloseable {
   private final AmqpBroker broker;
   private final Connections connections;
   private final Management management;
-  private final List<InetSocketAddress> addresses = new CopyOnWriteArrayList<>();
+  private final FrontEnd.Factory factory;
 
-  /** The listeners that accept connections. Guarded by this. */
-  private final List<ServerSocketListener> listeners = new ArrayList<>();
+  /** The front ends that have started, by plug-in. Guarded by this. */
+  private final Map<String, FrontEnd> frontEnds = new HashMap<>();
+
+  /** Changed under this object's lock. */
+  private final Map<ClientKind, ClientListeners> listeners = new ConcurrentHashMap<>();
 
   private boolean closed;
 
   private AmqpServer(
-      AmqpConfig config, LogCluster cluster, Clock clock, BiConsumer<Lane, Throwable> onFailure) {
+      AmqpConfig config,
+      LogCluster cluster,
+      Clock clock,
+      BiConsumer<Lane, Throwable> onFailure,
+      FrontEnd.Factory factory) {
+    this.factory = factory;
     this.config = config;
     int loops =
         Integer.getInteger(
@@ -73,27 +86,26 @@ public final class AmqpServer implements AutoCloseable {
             new AmqpBroker(config, cluster, transport, KafkaBridge::new, clock, onFailure));
     connections = new Connections(broker);
     management = new Management(broker, connections, transport, this::ports);
-  }
-
-  /** Starts a server, and blocks until it has joined its cluster and serves clients. */
-  public static AmqpServer start(
-      AmqpConfig config, LogCluster cluster, Clock clock, BiConsumer<Lane, Throwable> onFailure)
-      throws IOException, InterruptedException {
-    return start(config, cluster, clock, onFailure, membership -> {});
+    addListeners(
+        ClientKind.AMQP,
+        new PluginPort(config.listeners(), config.socketOptions(), config.proxyProtocol(), null),
+        client -> AmqpConnection.accept(client, null));
   }
 
   /**
-   * Like the other start, but passes on the membership before it blocks, so that an operator can
-   * force a recovery meanwhile.
+   * Starts a server, and blocks until it has joined its cluster and serves clients.
+   *
+   * @param onJoining gets the membership first, so that an operator can force a recovery meanwhile
    */
   public static AmqpServer start(
       AmqpConfig config,
       LogCluster cluster,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure,
-      Consumer<ClusterMembership> onJoining)
+      Consumer<ClusterMembership> onJoining,
+      FrontEnd.Factory frontEnds)
       throws IOException, InterruptedException {
-    AmqpServer server = new AmqpServer(config, cluster, clock, onFailure);
+    AmqpServer server = new AmqpServer(config, cluster, clock, onFailure, frontEnds);
     onJoining.accept(server.broker.membership());
     try {
       server.startComponents();
@@ -109,6 +121,7 @@ public final class AmqpServer implements AutoCloseable {
     broker.shards().awaitLoaded();
     management.start();
     // The ports open last, because scripts and load balancers take an open port for a ready node.
+    setProtocols(config.plugins());
     resumeListeners();
     management.setPlugins(config.plugins());
     transport.eventLoops().scheduleWithFixedDelay(connections::tick, 1, 1, TimeUnit.SECONDS);
@@ -142,37 +155,21 @@ public final class AmqpServer implements AutoCloseable {
         clusterId);
   }
 
-  /** Opens the AMQP ports that are closed, on the same numbers as before. */
+  /** Opens the clients' ports that are closed, on the same numbers as before. */
   public synchronized void resumeListeners() throws IOException {
     if (closed) {
       throw new IOException("The application has been stopped");
     }
-    for (int i = listeners.size(); i < config.listeners().size(); i++) {
-      AmqpConfig.Listener listener = config.listeners().get(i);
-      listeners.add(
-          resources.add(
-              listen(listener, i < addresses.size() ? addresses.get(i) : listener.address())));
-      InetSocketAddress bound = listeners.get(i).address();
-      if (i == addresses.size()) {
-        addresses.add(bound);
-      }
-
-      // Testcontainers for Go waits for these words, with this form of the wildcard address.
-      String host =
-          bound.getAddress().isAnyLocalAddress() ? "::" : bound.getAddress().getHostAddress();
-      log.info(
-          "started {} listener on {}",
-          listener.tls() == null ? "TCP" : "TLS (SSL)",
-          NetUtil.toSocketAddressString(host, bound.getPort()));
+    for (ClientListeners ports : listeners.values()) {
+      ports.resume();
     }
     connections.setSuspended(false);
   }
 
-  /** Closes the AMQP ports, and leaves the connections open. */
+  /** Closes the clients' ports, and leaves the connections open. */
   public synchronized void suspendListeners() {
     connections.setSuspended(true);
-    listeners.forEach(ServerSocketListener::stopListening);
-    listeners.clear();
+    listeners.values().forEach(ClientListeners::suspend);
   }
 
   /**
@@ -198,54 +195,57 @@ public final class AmqpServer implements AutoCloseable {
     log.info("Left maintenance mode");
   }
 
-  private ServerSocketListener listen(AmqpConfig.Listener listener, InetSocketAddress address)
-      throws IOException {
-    TlsContext tls =
-        listener.tls() == null
-            ? null
-            : TlsContext.openPreferringBoringSsl(listener.tls(), "the AMQP port");
-    return ServerSocketListener.bind(
-        transport,
-        address,
-        config.socketOptions(),
-        new ChannelInitializer<>() {
-          @Override
-          protected void initChannel(Channel socket) {
-            if (config.proxyProtocol()) {
-              ProxyHeader.await(
-                  socket,
-                  config.handshakeTimeoutMs(),
-                  (peer, local) -> accept(socket, peer, local));
-            } else {
-              accept(
-                  socket,
-                  (InetSocketAddress) socket.remoteAddress(),
-                  (InetSocketAddress) socket.localAddress());
-            }
-          }
-
-          private void accept(Channel socket, InetSocketAddress peer, InetSocketAddress local) {
-            if (tls != null) {
-              new ListenerTlsMode(tls, false).prepare(socket, TlsHandshakeListener.NO_OP);
-            }
-            connections.accept(socket, peer, local);
-          }
-        });
+  /** Starts these plug-ins, and stops the others. It blocks. */
+  public void setPlugins(Set<String> plugins) throws IOException {
+    setProtocols(plugins);
+    management.setPlugins(plugins);
   }
 
-  /** Returns the bound addresses, in the order of the config's listeners. */
+  private synchronized void setProtocols(Set<String> plugins) throws IOException {
+    for (String plugin : Plugins.PROTOCOLS) {
+      ClientKind kind =
+          ClientKind.valueOf(plugin.replace("rabbitmq_", "").toUpperCase(Locale.ROOT));
+      if (closed || !plugins.contains(plugin)) {
+        Optional.ofNullable(listeners.remove(kind)).ifPresent(ClientListeners::close);
+        continue;
+      } else if (!listeners.containsKey(kind)) {
+        FrontEnd frontEnd =
+            frontEnds.computeIfAbsent(
+                plugin.replace("web_", ""), name -> factory.start(name, broker));
+        addListeners(kind, config.pluginKeys().port(plugin), frontEnd);
+      }
+      if (!connections.isSuspended()) {
+        requireNonNull(listeners.get(kind)).resume();
+      }
+    }
+  }
+
+  private void addListeners(ClientKind kind, PluginPort port, FrontEnd frontEnd) {
+    listeners.put(
+        kind,
+        new ClientListeners(
+            kind, port, frontEnd, transport, connections, config.handshakeTimeoutMs()));
+  }
+
+  /** Returns the bound AMQP addresses, in the order of the config's listeners. */
   public List<InetSocketAddress> addresses() {
-    return List.copyOf(addresses);
+    return addresses(ClientKind.AMQP);
+  }
+
+  public List<InetSocketAddress> addresses(ClientKind kind) {
+    ClientListeners ports = listeners.get(kind);
+    return ports == null ? List.of() : ports.addresses();
   }
 
   private List<Management.Port> ports() {
-    return IntStream.range(0, addresses.size())
-        .mapToObj(
-            i ->
-                new Management.Port(
-                    config.listeners().get(i).tls() == null ? "amqp" : "amqp/ssl",
-                    addresses.get(i)))
-        .toList();
+    List<Management.Port> all = new ArrayList<>();
+    for (ClientListeners ports : new TreeMap<>(listeners).values()) {
+      List<InetSocketAddress> bound = ports.addresses();
+      for (int i = 0; i < bound.size(); i++) {
+        all.add(new Management.Port(ports.protocol(i), bound.get(i)));
+      }
+    }
+    return all;
   }
 
   public Management management() {
@@ -272,6 +272,7 @@ public final class AmqpServer implements AutoCloseable {
       suspendListeners();
     }
     connections.shutDown().completeOnTimeout(null, DRAIN_MS, TimeUnit.MILLISECONDS).join();
+    listeners.values().forEach(ClientListeners::close);
     resources.close();
   }
 }

@@ -7,10 +7,15 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqp.frontend.FrontEnd;
 import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.ElectableLog;
+import io.castellan.server.logs.ElectableLog.Tail;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.server.logs.LogCluster.BrokerStatus;
+import io.castellan.server.logs.LogCluster.Placement;
+import io.castellan.server.logs.LogCluster.Registration;
 import io.castellan.server.logs.RecordLog;
 import io.castellan.server.net.NettyTransport;
 import io.netty.bootstrap.Bootstrap;
@@ -61,6 +66,10 @@ public final class MemoryCluster implements AutoCloseable {
   private final AtomicReference<Throwable> laneFailure = new AtomicReference<>();
   private final AtomicLong skippedMs = new AtomicLong();
   private final Set<Integer> emptied = Collections.synchronizedSet(new HashSet<>());
+  private volatile FrontEnd.Factory frontEnds =
+      (plugin, broker) -> {
+        throw new AssertionError(plugin + " has no front end");
+      };
   private volatile Map<Integer, Set<String>> kafkaTopics = Map.of();
   private final Clock clock =
       new Clock() {
@@ -85,6 +94,12 @@ public final class MemoryCluster implements AutoCloseable {
     this.onLink = onLink;
   }
 
+  /** Sets what serves the plug-ins that {@code RABBITMQ_ENABLED_PLUGINS} names. */
+  public MemoryCluster withFrontEnds(FrontEnd.Factory factory) {
+    frontEnds = factory;
+    return this;
+  }
+
   /** Returns a node's view of the logs, which makes it a live broker. */
   public LogCluster broker(int node) {
     MemoryBroker broker = brokers.computeIfAbsent(node, MemoryBroker::new);
@@ -101,7 +116,13 @@ public final class MemoryCluster implements AutoCloseable {
     AmqpConfig config = AmqpConfig.of(conf, root.resolve("amqp" + node));
     servers.put(
         node,
-        AmqpServer.start(config, broker(node), clock, (lane, failure) -> laneFailure.set(failure)));
+        AmqpServer.start(
+            config,
+            broker(node),
+            clock,
+            (lane, failure) -> laneFailure.set(failure),
+            membership -> {},
+            frontEnds));
     return server(node);
   }
 

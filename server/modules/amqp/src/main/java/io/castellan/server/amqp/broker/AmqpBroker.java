@@ -41,6 +41,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -97,8 +98,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   private final AtomicLong storedBytes = new AtomicLong();
   private final LongAdder queueDeclarations = new LongAdder();
   private final DeadLetterCounters deadLetterCounters = new DeadLetterCounters();
-  private final LoginCounters amqpLogins = new LoginCounters("amqp091");
-  private final LoginCounters httpLogins = new LoginCounters("http");
+  private final Map<String, LoginCounters> logins = new ConcurrentHashMap<>();
   private final MessageMemory memory = MessageMemory.ofJvm();
   private final AtomicBoolean refreshQueued = new AtomicBoolean();
   private volatile @Nullable String blockedReason;
@@ -384,12 +384,15 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
     return deadLetterCounters;
   }
 
-  public LoginCounters amqpLogins() {
-    return amqpLogins;
+  public LoginCounters logins(String protocol) {
+    return logins.computeIfAbsent(protocol, LoginCounters::new);
   }
 
-  public LoginCounters httpLogins() {
-    return httpLogins;
+  public List<LoginCounters.Counts> loginCounts() {
+    return Stream.concat(Stream.of("amqp091", "http"), logins.keySet().stream())
+        .distinct()
+        .map(protocol -> logins(protocol).counts())
+        .toList();
   }
 
   /** Returns the sum of a count over the event loops. */

@@ -28,6 +28,10 @@ public final class LoginCounters {
     }
   }
 
+  public void add(boolean success) {
+    (success ? succeeded : failed).increment();
+  }
+
   public Counts counts() {
     return new Counts(protocol, succeeded.sum(), failed.sum());
   }

@@ -18,9 +18,19 @@ import org.jspecify.annotations.Nullable;
  * A user in a vhost. Each check reads the current permissions, and throws 403.
  *
  * @param user null for the server itself, which may do anything
+ * @param clientId an MQTT client's, which topic permissions may refer to
  */
 public record VhostAccess(
-    Definitions definitions, String vhost, @Nullable String user, InetAddress address) {
+    Definitions definitions,
+    String vhost,
+    @Nullable String user,
+    InetAddress address,
+    @Nullable String clientId) {
+  public VhostAccess(
+      Definitions definitions, String vhost, @Nullable String user, InetAddress address) {
+    this(definitions, vhost, user, address, null);
+  }
+
   public enum Right {
     CONFIGURE,
     WRITE,
@@ -37,7 +47,7 @@ public record VhostAccess(
 
   /** Returns the same user in another vhost. */
   public VhostAccess in(String other) {
-    return new VhostAccess(definitions, other, user, address);
+    return new VhostAccess(definitions, other, user, address, clientId);
   }
 
   public void checkQueue(Right right, String name) {
@@ -77,6 +87,7 @@ public record VhostAccess(
       String regex = right == Right.WRITE ? permission.write() : permission.read();
       regex =
           regex.replace("{username}", Pattern.quote(user)).replace("{vhost}", Pattern.quote(vhost));
+      regex = clientId == null ? regex : regex.replace("{client_id}", Pattern.quote(clientId));
       if (!NamePattern.matches(regex.isEmpty() ? "^$" : regex, routingKey)) {
         throw refused(right, "topic '" + routingKey + "' in " + exchange);
       }

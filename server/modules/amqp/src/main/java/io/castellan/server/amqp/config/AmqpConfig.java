@@ -43,6 +43,7 @@ public final class AmqpConfig {
   private final SocketOptions socketOptions;
   private final boolean proxyProtocol;
   private final Set<String> plugins;
+  private final PluginKeys pluginKeys;
   private final int frameMax;
   private final int initialFrameMax;
   private final int channelMax;
@@ -125,12 +126,9 @@ public final class AmqpConfig {
                 .map(Setting::port)
                 .orElse(defaultClusterPort(listeners)));
     clusterTls = DistributionTls.ofNode(environment, settings);
-    socketOptions =
-        new SocketOptions(
-            settings.number("tcp_listen_options.backlog", -1, 1, MAX),
-            settings.number("tcp_listen_options.sndbuf", -1, 1, MAX),
-            settings.number("tcp_listen_options.recbuf", -1, 1, MAX),
-            settings.flag("tcp_listen_options.keepalive", true));
+    socketOptions = addresses.socketOptions("tcp_listen_options");
+    pluginKeys = new PluginKeys(settings, addresses, offset);
+    pluginKeys.check(plugins);
     proxyProtocol = settings.flag("proxy_protocol", false);
 
     frameMax =
@@ -314,7 +312,7 @@ public final class AmqpConfig {
     return all;
   }
 
-  private static List<Listener> move(List<Listener> listeners, PortOffset offset) {
+  static List<Listener> move(List<Listener> listeners, PortOffset offset) {
     if (offset.value() == 0) {
       return listeners;
     }
@@ -408,6 +406,10 @@ public final class AmqpConfig {
 
   public SocketOptions socketOptions() {
     return socketOptions;
+  }
+
+  public PluginKeys pluginKeys() {
+    return pluginKeys;
   }
 
   public boolean proxyProtocol() {
@@ -641,7 +643,7 @@ public final class AmqpConfig {
         : CLUSTER_PORT_OFFSET + (port + CLUSTER_PORT_OFFSET > 65_535 ? 5672 : port);
   }
 
-  private static long limit(AmqpSettings settings, String key, long fallback, long min, long none) {
+  static long limit(AmqpSettings settings, String key, long fallback, long min, long none) {
     return settings
         .get(key)
         .map(

@@ -1,13 +1,15 @@
 package io.castellan.server.amqp.config;
 
 import io.castellan.server.amqp.config.AmqpConfig.Listener;
+import io.castellan.server.net.ServerSocketListener.SocketOptions;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
-/** Reads the addresses of the AMQP, management and Prometheus listeners. */
+/** Reads the addresses of all listeners. */
 final class ListenerKeys {
   private final AmqpSettings settings;
   private final Optional<Setting> defaultHost;
@@ -22,21 +24,45 @@ final class ListenerKeys {
   }
 
   List<Listener> amqp(NodeEnvironment environment) {
+    return tcp(
+        "",
+        () ->
+            address(
+                environment.get("NODE_IP_ADDRESS").filter(host -> !host.is("auto")),
+                environment.get("NODE_PORT").map(Setting::port).orElse(5672)));
+  }
+
+  SocketOptions socketOptions(String prefix) {
+    return new SocketOptions(
+        settings.number(prefix + ".backlog", -1, 1, Integer.MAX_VALUE),
+        settings.number(prefix + ".sndbuf", -1, 1, Integer.MAX_VALUE),
+        settings.number(prefix + ".recbuf", -1, 1, Integer.MAX_VALUE),
+        settings.flag(prefix + ".keepalive", true));
+  }
+
+  /** Returns the listeners of a WebSocket plug-in. A secure one does not replace the plain one. */
+  List<Listener> web(String prefix, int plainPort, int securePort) {
+    List<Listener> listeners = http(prefix, securePort);
+    if (settings.isNone(prefix + ".tcp.listener")) {
+      listeners.removeIf(listener -> listener.tls() == null);
+    } else if (listeners.stream().allMatch(listener -> listener.tls() != null)) {
+      listeners.addAll(0, plainDefault(prefix, plainPort));
+    }
+    return List.copyOf(listeners);
+  }
+
+  List<Listener> tcp(String prefix, Supplier<InetSocketAddress> fallback) {
     List<Listener> listeners = new ArrayList<>();
-    Collection<Setting> plain = settings.below("listeners.tcp").values();
-    if (!settings.isNone("listeners.tcp")) {
+    Collection<Setting> plain = settings.below(prefix + "listeners.tcp").values();
+    if (!settings.isNone(prefix + "listeners.tcp")) {
       plain.forEach(setting -> listeners.add(new Listener(address(setting), null)));
       if (plain.isEmpty()) {
-        int port = environment.get("NODE_PORT").map(Setting::port).orElse(5672);
-        listeners.add(
-            new Listener(
-                address(environment.get("NODE_IP_ADDRESS").filter(host -> !host.is("auto")), port),
-                null));
+        listeners.add(new Listener(fallback.get(), null));
       }
     }
     TlsOptions tls = new TlsOptions(settings, "ssl_options");
-    Collection<Setting> secure = settings.below("listeners.ssl").values();
-    if (!settings.isNone("listeners.ssl")) {
+    Collection<Setting> secure = settings.below(prefix + "listeners.ssl").values();
+    if (!settings.isNone(prefix + "listeners.ssl")) {
       secure.forEach(
           setting -> listeners.add(new Listener(address(setting), tls.forListener(setting))));
     }
@@ -44,7 +70,7 @@ final class ListenerKeys {
   }
 
   List<Listener> management() {
-    List<Listener> listeners = http("management");
+    List<Listener> listeners = http("management", 15671);
     // The keys of RabbitMQ 3.7, which many files still have.
     Optional<Setting> port = settings.get("management.listener.port");
     Optional<Setting> host = settings.get("management.listener.ip");
@@ -64,14 +90,14 @@ final class ListenerKeys {
   }
 
   List<Listener> prometheus() {
-    List<Listener> listeners = http("prometheus");
+    List<Listener> listeners = http("prometheus", 15691);
     if (settings.isNone("prometheus.tcp.listener")) {
       return listeners.stream().filter(listener -> listener.tls() != null).toList();
     }
     return listeners.isEmpty() ? plainDefault("prometheus", 15692) : List.copyOf(listeners);
   }
 
-  private List<Listener> http(String prefix) {
+  private List<Listener> http(String prefix, int defaultSecurePort) {
     List<Listener> listeners = new ArrayList<>();
     Optional<Setting> plainHost = settings.get(prefix + ".tcp.ip");
     Optional<Setting> secureHost = settings.get(prefix + ".ssl.ip");
@@ -84,8 +110,7 @@ final class ListenerKeys {
         .or(() -> settings.get(prefix + ".ssl.certfile"))
         .ifPresent(
             setting -> {
-              int port =
-                  securePort.map(Setting::port).orElse(prefix.equals("management") ? 15671 : 15691);
+              int port = securePort.map(Setting::port).orElse(defaultSecurePort);
               listeners.add(new Listener(address(secureHost, port), tls.forListener(setting)));
             });
     return listeners;

@@ -22,6 +22,13 @@ public final class Plugins {
   public static final String PROMETHEUS = "rabbitmq_prometheus";
 
   public static final String SHOVEL = "rabbitmq_shovel";
+  public static final String MQTT = "rabbitmq_mqtt";
+  public static final String WEB_MQTT = "rabbitmq_web_mqtt";
+  public static final String STOMP = "rabbitmq_stomp";
+  public static final String WEB_STOMP = "rabbitmq_web_stomp";
+
+  /** The plug-ins that serve further protocols. */
+  public static final List<String> PROTOCOLS = List.of(MQTT, WEB_MQTT, STOMP, WEB_STOMP);
 
   /** The one plug-in that is refused, not ignored. */
   public static final String TRUST_STORE = "rabbitmq_trust_store";
@@ -48,10 +55,10 @@ public final class Plugins {
           """
           amqp1_0 auth_backend_cache auth_backend_http auth_backend_internal_loopback auth_backend_ldap
           auth_backend_oauth2 aws event_exchange exchange_federation federation federation_common
-          federation_management federation_prometheus jms_topic_exchange mqtt peer_discovery_aws
+          federation_management federation_prometheus jms_topic_exchange peer_discovery_aws
           peer_discovery_consul peer_discovery_etcd queue_federation
           random_exchange recent_history_exchange sharding stomp
-          stream stream_management top tracing trust_store web_mqtt web_mqtt_examples web_stomp web_stomp_examples
+          stream stream_management top tracing trust_store web_mqtt_examples web_stomp_examples
           """);
 
   /** Well-known plug-ins that are installed separately. */
@@ -70,7 +77,10 @@ public final class Plugins {
   }
 
   public static boolean isSupported(String name) {
-    return OPTIONAL.contains(name) || BUILT_IN.contains(name) || SHOVELS.contains(name);
+    return OPTIONAL.contains(name)
+        || BUILT_IN.contains(name)
+        || SHOVELS.contains(name)
+        || PROTOCOLS.contains(name);
   }
 
   /** Returns a sentence that says why a plug-in that is not supported cannot be enabled. */
@@ -79,7 +89,8 @@ public final class Plugins {
         exists(name)
             ? null
             : ConfigNameTypoSuggester.nearest(
-                name, Stream.of(OPTIONAL, BUILT_IN, SHOVELS).flatMap(List::stream).toList());
+                name,
+                Stream.of(OPTIONAL, BUILT_IN, SHOVELS, PROTOCOLS).flatMap(List::stream).toList());
     return "The plug-in "
         + name
         + " is not supported"
@@ -96,6 +107,11 @@ public final class Plugins {
     }
     if (all.contains("rabbitmq_peer_discovery_k8s")) {
       all.add("rabbitmq_peer_discovery_common");
+    }
+    for (String web : List.of(WEB_MQTT, WEB_STOMP)) {
+      if (all.contains(web) || all.contains(web + "_examples")) {
+        all.addAll(List.of(web, web.replace("web_", "")));
+      }
     }
     for (String name : OPTIONAL) {
       if (all.contains(name.replace("rabbitmq", SHOVEL))) {

@@ -16,13 +16,12 @@ import io.castellan.amqp.protocol.QueueMethod;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.amqp.protocol.TxMethod;
 import io.castellan.server.amqp.broker.VhostAccess;
+import io.castellan.server.amqp.frontend.ChannelCounters;
+import io.castellan.server.amqp.frontend.ClientChannel;
+import io.castellan.server.amqp.frontend.ClientKind;
+import io.castellan.server.amqp.frontend.CommandBacklog;
+import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.message.Message;
-import io.castellan.server.amqp.relay.Confirm;
-import io.castellan.server.lane.Failures;
-import io.netty.channel.EventLoop;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -34,9 +33,6 @@ final class AmqpChannel {
   private static final Logger log = LoggerFactory.getLogger(AmqpChannel.class);
   private static final int CHANNEL_BYTES = 2048;
 
-  /** How long a command may wait for a queue that has no leader. */
-  private static final long REQUEST_TIMEOUT_MS = 45_000;
-
   /** Marks the place in the backlog at which the connection has ended. */
   private static final Object END = new Object();
 
@@ -45,36 +41,30 @@ final class AmqpChannel {
   final VhostAccess access;
   final ChannelCounters counters;
 
-  /**
-   * Counts the channel's publishes, acks and cancels that their queues have not yet confirmed. It
-   * cannot complete before {@link #shutDown}, which ends the creator's part.
-   */
-  final Confirm work;
+  final ClientChannel core;
 
-  private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final ChannelDeclarations declarations;
   private final ChannelPublisher publishing;
   private final ChannelConsumers consuming;
-  private final Deque<Object> backlog = new ArrayDeque<>(0);
+  private final CommandBacklog backlog;
 
   /** The command that is being handled, or that the backlog waits for. */
   private @Nullable Method current;
 
-  private boolean waiting;
-  private long waitingSinceMs;
   private boolean open = true;
 
   /** Whether the server has sent channel.close. */
   private boolean closeSent;
 
   AmqpChannel(AmqpConnection connection, int number) {
-    connection.reserve(CHANNEL_BYTES, "channel");
-    connection.registry.admitChannel(connection.handshake.user);
+    connection.client.reserve(CHANNEL_BYTES, "channel");
+    connection.client.registry.admitChannel(connection.handshake.user);
     this.connection = connection;
     this.number = number;
     access = connection.access();
-    counters = new ChannelCounters(connection.registry.totals(access.vhost(), connection.worker));
-    work = new Confirm(ok -> ended.complete(null));
+    core = new ClientChannel(connection.client, number, access, ClientKind.AMQP.protocol());
+    counters = core.counters;
+    backlog = new CommandBacklog(connection.client, this::handle, this::fail);
     declarations = new ChannelDeclarations(this);
     consuming = new ChannelConsumers(this, declarations);
     publishing = new ChannelPublisher(this, consuming);
@@ -86,7 +76,7 @@ final class AmqpChannel {
 
   void send(Method method) {
     if (open) {
-      connection.output.write(number, method);
+      connection.frames.write(number, method);
     }
   }
 
@@ -98,26 +88,19 @@ final class AmqpChannel {
 
   void send(Method method, Message message) {
     if (open) {
-      connection.output.write(number, method, message);
+      connection.frames.write(number, method, message);
     }
   }
 
   /** Takes a command or a decoding error. */
   void receive(Object input) {
-    // The backlog is drained in a later task, so it may hold commands even when nothing is awaited.
-    // A new command must not overtake those.
-    if (waiting || !backlog.isEmpty() || connection.isFull()) {
-      backlog.add(input);
-      connection.countInFlight(AmqpConnection.size(input));
-    } else {
-      handle(input);
-    }
+    backlog.receive(input);
   }
 
   private void handle(Object input) {
     if (input instanceof Command command) {
       current = command.method();
-      guarded(() -> dispatch(command.method(), command.content()));
+      dispatch(command.method(), command.content());
     } else if (input instanceof DecodeError bad) {
       fail(bad.error(), bad.classId(), bad.methodId());
     } else {
@@ -130,7 +113,7 @@ final class AmqpChannel {
       // The close-ok waits for the queues, so a client that has received it knows that its earlier
       // publishes and acks have been processed, even without confirms.
       shutDown();
-      await(ended, unused -> confirmClose());
+      await(core.ended, unused -> confirmClose());
     } else if (!open) {
       if (method instanceof ChannelMethod.CloseOk && closeSent) {
         remove();
@@ -162,70 +145,29 @@ final class AmqpChannel {
   }
 
   private void confirmClose() {
-    connection.output.write(number, new ChannelMethod.CloseOk());
+    connection.frames.write(number, new ChannelMethod.CloseOk());
     remove();
   }
 
   /** Frees the number. What the client has already sent for it belongs to its next channel. */
   private void remove() {
     connection.remove(number);
-    List<Object> later = List.copyOf(backlog);
-    clearBacklog();
-    later.forEach(connection::handle);
+    backlog.clear().forEach(connection::handle);
   }
 
-  /**
-   * Holds back later commands until a future completes. The action runs even if the channel has
-   * closed meanwhile, so that it can give back what it has got.
-   */
+  /** See {@link CommandBacklog#await}. */
   <T> void await(CompletableFuture<T> future, Consumer<T> action) {
-    waiting = true;
-    waitingSinceMs = connection.nowMs();
-    future.whenComplete(
-        (result, failure) -> {
-          EventLoop loop = connection.worker.loop();
-          // On the loop the action runs at once: consume-ok must precede the deliveries that follow
-          // the subscription in the same task.
-          if (loop.inEventLoop()) {
-            resume(result, failure, action);
-          } else {
-            loop.execute(() -> resume(result, failure, action));
-          }
-        });
-  }
-
-  private <T> void resume(T result, @Nullable Throwable failure, Consumer<T> action) {
-    waiting = false;
-    if (failure == null) {
-      guarded(() -> action.accept(result));
-    } else {
-      fail(Failures.cause(failure));
-    }
-    if (!backlog.isEmpty()) {
-      // In a task of its own, because this may be deep inside a session's response.
-      connection.worker.loop().execute(this::drain);
-    }
+    backlog.await(future, action);
   }
 
   void drain() {
-    while (!waiting && !backlog.isEmpty() && !connection.isFull()) {
-      Object input = backlog.remove();
-      connection.countInFlight(-AmqpConnection.size(input));
-      handle(input);
-    }
-  }
-
-  private void guarded(Runnable action) {
-    try {
-      action.run();
-    } catch (RuntimeException e) {
-      fail(e);
-    }
+    backlog.drain();
   }
 
   void fail(Throwable cause) {
     if (!(cause instanceof AmqpException)) {
-      log.error("An AMQP command failed unexpectedly connection={}", connection.name(), cause);
+      log.error(
+          "An AMQP command failed unexpectedly connection={}", connection.client.name(), cause);
     }
     AmqpException error =
         cause instanceof AmqpException refusal
@@ -240,7 +182,7 @@ final class AmqpChannel {
     } else if (open) {
       log.info(
           "Closing an AMQP channel connection={} channel={} reason={}",
-          connection.name(),
+          connection.client.name(),
           number,
           error.replyText());
       // Nothing is sent after channel.close, so the confirms that are due leave first.
@@ -256,15 +198,10 @@ final class AmqpChannel {
     if (finishBacklog) {
       receive(END);
     } else {
-      clearBacklog();
+      backlog.clear();
       shutDown();
     }
-    return ended;
-  }
-
-  private void clearBacklog() {
-    backlog.forEach(input -> connection.countInFlight(-AmqpConnection.size(input)));
-    backlog.clear();
+    return core.ended;
   }
 
   private void shutDown() {
@@ -274,26 +211,19 @@ final class AmqpChannel {
       // requeued too. The work ends last, once it counts those requeues and the cancels.
       publishing.rollBack();
       consuming.shutDown();
-      connection.state.add(-CHANNEL_BYTES);
-      connection.registry.onChannelClosed(connection.handshake.user);
-      work.done(true);
+      connection.client.state.add(-CHANNEL_BYTES);
+      connection.client.registry.onChannelClosed(connection.handshake.user);
+      core.work.done(true);
     }
   }
 
   void tick(long nowMs) {
-    if (waiting
-        && connection.output.turn.used() > 0
+    if (connection.output.turn.used() > 0
         && (current instanceof BasicMethod.Get || current instanceof BasicMethod.Consume)) {
-      waitingSinceMs = nowMs; // It waits for memory or for the client, not for a queue.
+      backlog.extendWait(nowMs);
     }
-    if (waiting && nowMs - waitingSinceMs > REQUEST_TIMEOUT_MS) {
-      connection.fail(
-          new AmqpException(
-              ReplyCode.INTERNAL_ERROR,
-              "a queue is unavailable: too few of its nodes are running, or a disk is full"),
-          0,
-          0);
-    } else if (open) {
+    backlog.tick(nowMs);
+    if (open) {
       consuming.unacked().checkTimeout(nowMs);
     }
   }

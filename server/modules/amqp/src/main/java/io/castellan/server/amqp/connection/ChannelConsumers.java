@@ -10,13 +10,13 @@ import io.castellan.amqp.protocol.Method;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.DirectReplies;
 import io.castellan.server.amqp.broker.Topology;
-import io.castellan.server.amqp.connection.ChannelCounters.Kind;
-import io.castellan.server.amqp.connection.ConnectionInfo.ChannelInfo;
-import io.castellan.server.amqp.connection.ConnectionInfo.ConsumerInfo;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.amqp.frontend.ChannelCounters.Kind;
+import io.castellan.server.amqp.frontend.ConnectionInfo.ChannelInfo;
+import io.castellan.server.amqp.frontend.ConnectionInfo.ConsumerInfo;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.Outcome;
@@ -148,7 +148,7 @@ final class ChannelConsumers {
           }
           Delivery delivery = got.get();
           if (!connection.output.isOpen()) {
-            delivery.receipt().settle(Outcome.RELEASE, channel.isOpen() ? channel.work : null);
+            delivery.receipt().settle(Outcome.RELEASE, channel.isOpen() ? channel.core.work : null);
             return;
           }
           Message message = delivery.message();
@@ -158,7 +158,7 @@ final class ChannelConsumers {
                   ++lastTag,
                   delivery.redelivered(),
                   message.exchange(),
-                  message.routingKey(),
+                  message.shortKey(),
                   delivery.remaining());
           send(getOk, queue, delivery, get.noAck(), false, timeoutMs(queue));
         });
@@ -177,7 +177,7 @@ final class ChannelConsumers {
     }
     try {
       channel.send(method, delivery.message());
-      Tracer.delivered(channel, queue, delivery);
+      channel.core.onDelivered(queue, delivery);
     } catch (RuntimeException e) {
       // The exception must not reach the session, which is in the middle of a response that has
       // events for other channels too.
@@ -185,13 +185,10 @@ final class ChannelConsumers {
       delivery.receipt().settle(Outcome.ABANDON, null);
       return;
     }
-    if (delivery.redelivered()) {
-      channel.counters.add(Kind.REDELIVER);
-    }
     if (noAck) {
       // The queue holds every delivery until it is settled, so the channel acks for the client. The
       // message may still be waiting for the socket, and is lost if the connection fails now.
-      delivery.receipt().settle(Outcome.ACK, channel.work);
+      delivery.receipt().settle(Outcome.ACK, channel.core.work);
     } else {
       unacked.add(lastTag, delivery.receipt(), limited, timeoutMs);
     }
@@ -233,7 +230,7 @@ final class ChannelConsumers {
             return;
           }
           consumers.put(tag, consumer);
-          connection.reserve(consumer.heapBytes(), "consumer");
+          connection.client.reserve(consumer.heapBytes(), "consumer");
           channel.reply(consume.noWait(), new BasicMethod.ConsumeOk(tag));
         });
   }
@@ -292,8 +289,8 @@ final class ChannelConsumers {
   void shutDown() {
     cancelReplies();
     for (ChannelConsumer consumer : List.copyOf(consumers.values())) {
-      channel.work.expect();
-      consumer.cancel().thenRun(() -> channel.work.done(true));
+      channel.core.work.expect();
+      consumer.cancel().thenRun(() -> channel.core.work.done(true));
     }
     unacked.requeueAll(Outcome.ABANDON);
   }
@@ -319,7 +316,6 @@ final class ChannelConsumers {
     private final QueueClient.Options options;
     private final long timeoutMs;
     private @Nullable Subscription subscription;
-    private boolean paused;
 
     ChannelConsumer(String tag, Queue queue, QueueClient.Options options) {
       this.tag = tag;
@@ -345,7 +341,7 @@ final class ChannelConsumers {
     private boolean remove() {
       boolean removed = consumers.remove(tag, this);
       if (removed) {
-        connection.state.add(-heapBytes());
+        connection.client.state.add(-heapBytes());
         global.remove(subscription());
       }
       return removed;
@@ -367,21 +363,9 @@ final class ChannelConsumers {
       channel.counters.add(options.noAck() ? Kind.DELIVER_NO_ACK : Kind.DELIVER);
       Method deliver =
           new BasicMethod.Deliver(
-              tag, ++lastTag, delivery.redelivered(), message.exchange(), message.routingKey());
+              tag, ++lastTag, delivery.redelivered(), message.exchange(), message.shortKey());
       send(deliver, queue, delivery, options.noAck(), isLimited(), timeoutMs);
-      if (connection.output.isWritable()) {
-        subscription().resume();
-      } else if (!paused) {
-        paused = true;
-        connection
-            .output
-            .drained()
-            .thenRun(
-                () -> {
-                  paused = false;
-                  subscription().resume();
-                });
-      }
+      channel.core.resume(subscription());
     }
 
     @Override

@@ -31,7 +31,7 @@ final class ChannelDeclarations {
     this.channel = channel;
     this.access = channel.access;
     this.topology = channel.connection.worker.topology();
-    this.exclusives = channel.connection.exclusives;
+    this.exclusives = channel.connection.client.exclusives;
   }
 
   void handle(Method method) {

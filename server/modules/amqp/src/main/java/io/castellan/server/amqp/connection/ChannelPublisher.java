@@ -10,8 +10,9 @@ import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.amqp.protocol.TxMethod;
 import io.castellan.server.amqp.broker.DirectReplies;
 import io.castellan.server.amqp.broker.VhostAccess.Right;
-import io.castellan.server.amqp.connection.ChannelCounters.Kind;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.frontend.ChannelCounters.Kind;
+import io.castellan.server.amqp.frontend.ClientChannel;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.routing.ExchangeRouter;
@@ -32,17 +33,8 @@ import org.jspecify.annotations.Nullable;
  * leave out of order.
  */
 final class ChannelPublisher {
-  private static final int PUBLISH_BYTES = 256;
-
-  /** What each of its queues adds to a publish, in its session and in its block. */
-  private static final int COPY_BYTES = 64;
-
   /** A message is routed when it is published, also if a transaction holds it back. */
-  private record Publish(List<Queue> queues, Message message, boolean mandatory) {
-    int heapBytes() {
-      return PUBLISH_BYTES + message.size() + COPY_BYTES * queues.size();
-    }
-  }
+  private record Publish(ClientChannel.Routed routed, boolean mandatory) {}
 
   private final AmqpChannel channel;
   private final AmqpConnection connection;
@@ -55,11 +47,6 @@ final class ChannelPublisher {
   private @Nullable List<Publish> transaction;
   private boolean confirming;
   private long lastSequence;
-
-  /** The last exchange that passed the checks, which hold while the definitions are the same. */
-  private ExchangeRouter.@Nullable Table checked;
-
-  private long checkedVersion;
 
   ChannelPublisher(AmqpChannel channel, ChannelConsumers consuming) {
     this.channel = channel;
@@ -76,8 +63,8 @@ final class ChannelPublisher {
       throw new AmqpException(
           ReplyCode.ACCESS_REFUSED, "x-restore-queue needs the tag impersonator");
     }
-    ExchangeRouter.Table table = target(restoring ? "" : method.exchange());
-    channel.access.checkTopic(Right.WRITE, table.exchange(), method.routingKey());
+    ExchangeRouter.Table table =
+        channel.core.target(restoring ? "" : method.exchange(), method.routingKey());
     BasicProperties properties = BasicProperties.parse(content.properties());
     Message message =
         DirectReplies.QUEUE.equals(properties.replyTo())
@@ -87,24 +74,13 @@ final class ChannelPublisher {
                 properties.withReplyTo(consuming.replyName()),
                 content.body())
             : Message.of(method.exchange(), method.routingKey(), properties, content);
-    String userId = properties.userId();
-    if (userId != null
-        && !userId.equals(channel.access.user())
-        && !channel.access.hasTag("impersonator")) {
-      throw failed(
-          "user_id property set to '"
-              + userId
-              + "' but authenticated user was '"
-              + channel.access.user()
-              + "'");
-    }
+    channel.core.checkUserId(properties.userId());
     for (String key : message.otherKeys()) {
       channel.access.checkTopic(Right.WRITE, table.exchange(), key);
     }
-    message = restoring ? message.withHistory() : connection.broker.intercept(message);
-    Publish publish = new Publish(route(table, message), message, method.mandatory());
+    Publish publish = new Publish(route(table, message), method.mandatory());
     if (transaction != null) {
-      connection.keep(publish.heapBytes(), true);
+      connection.client.input.keep(publish.routed.heapBytes(), true);
       transaction.add(publish);
     } else if (confirming) {
       long sequence = ++lastSequence;
@@ -115,51 +91,11 @@ final class ChannelPublisher {
     }
   }
 
-  private ExchangeRouter.Table target(String exchange) {
-    long version = connection.broker.definitions().version();
-    if (checked == null
-        || checkedVersion != version
-        || !checked.equals(connection.broker.router().table(channel.access.vhost(), exchange))) {
-      checked = connection.worker.target(channel.access, exchange);
-      checkedVersion = version;
-    }
-    return checked;
-  }
-
   private void store(Publish publish, Consumer<Boolean> whenStored) {
-    Message message = publish.message;
-    int bytes = publish.heapBytes();
-    connection.countStoring(bytes);
-    channel.work.expect();
-    Confirm confirm =
-        new Confirm(
-            ok -> {
-              connection.countStoring(-bytes);
-              whenStored.accept(ok);
-              channel.work.done(true);
-            });
-    channel.counters.add(Kind.PUBLISH);
-    connection
-        .worker
-        .publishes()
-        .add(message, isReply(message) ? 1 : publish.queues.size(), confirming);
-    if (isReply(message)) {
-      connection
-          .broker
-          .directReplies()
-          .send(channel.access.vhost(), message.routingKey(), message)
-          .thenRunAsync(() -> confirm.done(true), connection.worker.loop());
-      return;
-    }
-    List<Queue> queues = publish.queues;
-    try {
-      connection.worker.enqueue(channel.access, queues, message, confirm);
-    } catch (AmqpException refusal) {
-      confirm.done(false);
-      throw refusal;
-    }
-    Tracer.published(channel, message, queues);
-    if (queues.isEmpty()) {
+    Message message = publish.routed.message();
+    boolean reply = connection.handshake.restoreQueue == null && ClientChannel.isReply(message);
+    Confirm confirm = channel.core.beginStore(publish.routed, reply, confirming, whenStored);
+    if (publish.routed.queues().isEmpty() && !reply) {
       channel.counters.add(publish.mandatory ? Kind.RETURN_UNROUTABLE : Kind.DROP_UNROUTABLE);
       if (publish.mandatory) {
         channel.send(
@@ -181,19 +117,14 @@ final class ChannelPublisher {
     confirm.done(true);
   }
 
-  private List<Queue> route(ExchangeRouter.Table table, Message message) {
+  private ClientChannel.Routed route(ExchangeRouter.Table table, Message message) {
     String restoreQueue = connection.handshake.restoreQueue;
     if (restoreQueue == null) {
-      return isReply(message) ? List.of() : connection.broker.router().route(table, message);
+      return channel.core.route(table, message);
     }
     Queue queue = connection.broker.definitions().queue(channel.access.vhost(), restoreQueue);
-    return queue == null ? List.of() : List.of(queue);
-  }
-
-  private boolean isReply(Message message) {
-    return connection.handshake.restoreQueue == null
-        && message.exchange().isEmpty()
-        && DirectReplies.isName(message.routingKey());
+    return new ClientChannel.Routed(
+        queue == null ? List.of() : List.of(queue), message.withHistory());
   }
 
   private void onStored(long sequence, boolean ok) {
@@ -283,7 +214,7 @@ final class ChannelPublisher {
     }
     List<Publish> taken = transaction;
     transaction = new ArrayList<>();
-    taken.forEach(publish -> connection.keep(-publish.heapBytes(), false));
+    taken.forEach(publish -> connection.client.input.keep(-publish.routed.heapBytes(), false));
     return taken;
   }
 

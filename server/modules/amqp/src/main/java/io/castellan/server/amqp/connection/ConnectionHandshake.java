@@ -9,9 +9,10 @@ import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.Method;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.frontend.ClientLogin;
+import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.metrics.CastellanVersion;
 import io.netty.channel.Channel;
-import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,7 +45,7 @@ final class ConnectionHandshake {
 
   private final AmqpBroker broker;
   private final Channel socket;
-  private final InetAddress from;
+  private final ClientSocket client;
   private final List<byte[]> responses = new ArrayList<>(2);
   private String expected = "connection.start-ok";
 
@@ -66,10 +67,10 @@ final class ConnectionHandshake {
   int frameMax;
   int heartbeatSeconds;
 
-  ConnectionHandshake(AmqpBroker broker, Channel socket, InetAddress from) {
-    this.broker = broker;
-    this.socket = socket;
-    this.from = from;
+  ConnectionHandshake(ClientSocket client) {
+    this.client = client;
+    this.broker = client.broker;
+    this.socket = client.socket;
     channelMax = broker.channelMax();
     frameMax =
         broker.config().frameMax() == 0
@@ -121,12 +122,7 @@ final class ConnectionHandshake {
       return null;
     }
     vhost = ((ConnectionMethod.Open) method).virtualHost();
-    if (broker.definitions().vhost(vhost) == null) {
-      throw new AmqpException(ReplyCode.NOT_ALLOWED, "vhost " + vhost + " not found");
-    } else if (!isServer() && broker.definitions().permission(vhost, user) == null) {
-      throw new AmqpException(
-          ReplyCode.NOT_ALLOWED, "access to vhost '" + vhost + "' refused for user '" + user + "'");
-    }
+    ClientLogin.checkVhost(broker.definitions(), vhost, isServer() ? null : user);
     return new ConnectionMethod.OpenOk();
   }
 
@@ -143,7 +139,7 @@ final class ConnectionHandshake {
     user =
         direct != null
             ? direct.check(broker, response)
-            : ConnectionLogin.check(broker, socket, from, mechanism, responses);
+            : ConnectionLogin.check(client, mechanism, responses);
     responses.clear();
     expected = "connection.tune-ok";
     return new ConnectionMethod.Tune(channelMax, frameMax, broker.config().heartbeatSeconds());

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
+import io.castellan.server.amqp.frontend.ChannelCounters;
 import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient;
@@ -60,8 +61,9 @@ final class UnackedDeliveries {
   }
 
   void add(long tag, QueueClient.Receipt receipt, boolean limited, long timeoutMs) {
-    entries.put(tag, new Entry(tag, receipt, limited, channel.connection.nowMs(), timeoutMs));
-    channel.connection.keep(ENTRY_BYTES, false);
+    entries.put(
+        tag, new Entry(tag, receipt, limited, channel.connection.client.nowMs(), timeoutMs));
+    channel.connection.client.input.keep(ENTRY_BYTES, false);
   }
 
   void settle(long tag, boolean multiple, Outcome outcome) {
@@ -79,7 +81,7 @@ final class UnackedDeliveries {
 
   private void settle(Entry entry, Outcome outcome) {
     if (transaction == null) {
-      send(entry, outcome, channel.work);
+      send(entry, outcome, channel.core.work);
     } else {
       transaction.add(new Settled(entry, outcome));
     }
@@ -87,7 +89,7 @@ final class UnackedDeliveries {
 
   private void send(Entry entry, Outcome outcome, Confirm confirm) {
     entry.receipt.settle(outcome, confirm);
-    channel.connection.keep(-ENTRY_BYTES, false);
+    channel.connection.client.input.keep(-ENTRY_BYTES, false);
     if (outcome == Outcome.ACK) {
       channel.counters.add(ChannelCounters.Kind.ACK);
     }
@@ -98,7 +100,7 @@ final class UnackedDeliveries {
 
   void requeueAll(Outcome outcome) {
     while (!entries.isEmpty()) {
-      send(entries.pollFirstEntry().getValue(), outcome, channel.work);
+      send(entries.pollFirstEntry().getValue(), outcome, channel.core.work);
     }
   }
 

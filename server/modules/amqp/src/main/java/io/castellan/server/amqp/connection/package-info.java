@@ -1,5 +1,6 @@
 /**
- * Client connections and their channels. A connection and all its objects belong to one event loop.
+ * AMQP 0-9-1 connections and their channels. A connection and all its objects belong to one event
+ * loop.
  *
  * <p>A channel handles its commands in order: while one waits for a queue or for the definitions,
  * the later ones wait in its backlog. Publishes and acks never wait. A connection stops reading

@@ -1,5 +1,6 @@
 package io.castellan.server.amqp.definition;
 
+import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.wire.Tagged;
 import io.castellan.server.amqp.wire.WireId;
@@ -36,6 +37,22 @@ public sealed interface Change {
       this(id, false);
     }
   }
+
+  /**
+   * Deletes definitions and then stores client state, all or nothing. It is refused with 405 unless
+   * the state under a key has this token, or for 0 is absent.
+   */
+  @WireId("Fenced")
+  record Fenced(
+      Definition.Key fence,
+      long token,
+      List<Definition.Key> deleted,
+      List<Definition.ClientState> stored)
+      implements Change {}
+
+  /** Replaces the arguments of a queue, as a session does when its expiry changes. */
+  @WireId("SetArguments")
+  record SetArguments(long queueId, FieldTable arguments) implements Change {}
 
   /** Records that a node has started. In a new cluster, it also creates the defaults. */
   @WireId("Join")

@@ -80,6 +80,10 @@ public final class ChangeRules {
       if (queue != null && (!delete.ifUnlinked() || definitions.topicLink(queue.id()) == null)) {
         rules.delete(queue.key());
       }
+    } else if (change instanceof Change.Fenced fenced) {
+      rules.applyFenced(fenced);
+    } else if (change instanceof Change.SetArguments set) {
+      rules.setArguments(set);
     } else if (change instanceof Change.Join join) {
       rules.join(join.member(), join.defaults());
     } else if (change instanceof Change.Down down) {
@@ -104,6 +108,26 @@ public final class ChangeRules {
     if (delete.ifUnused() && !definitions.bindingsFrom(key).isEmpty()) {
       String what = Definition.describe(key.kind(), key.names().get(0), key.names().get(1));
       throw new AmqpException(ReplyCode.PRECONDITION_FAILED, what + " in use");
+    }
+  }
+
+  private void applyFenced(Change.Fenced change) {
+    Definition fence = definitions.get(change.fence());
+    if ((fence instanceof Definition.ClientState state ? state.token() : 0) == change.token()) {
+      change.stored().forEach(this::checkReferences);
+      change.deleted().forEach(this::delete);
+      change.stored().forEach(state -> add(state, true));
+    } else if (fence == null || !change.stored().contains(fence)) { // Otherwise this is a retry.
+      throw new AmqpException(ReplyCode.RESOURCE_LOCKED, "another connection has taken over");
+    }
+  }
+
+  private void setArguments(Change.SetArguments change) {
+    Queue queue = definitions.queue(change.queueId());
+    if (queue != null && !queue.arguments().equals(change.arguments())) {
+      Queue changed = queue.withArguments(change.arguments());
+      definitions.put(changed);
+      edits.add(new Added(changed));
     }
   }
 

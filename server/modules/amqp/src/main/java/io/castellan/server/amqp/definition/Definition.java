@@ -9,7 +9,9 @@ import io.castellan.server.amqp.wire.Tagged;
 import io.castellan.server.amqp.wire.WireId;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Something that a client or an operator has declared. These records are a stored format. */
 public sealed interface Definition {
@@ -208,8 +210,11 @@ public sealed interface Definition {
     }
 
     public Queue withoutArgument(String argument) {
-      return new Queue(
-          vhost, name, id, type, durable, autoDelete, owner, arguments.without(argument), shard);
+      return withArguments(arguments.without(argument));
+    }
+
+    Queue withArguments(FieldTable changed) {
+      return new Queue(vhost, name, id, type, durable, autoDelete, owner, changed, shard);
     }
 
     Queue withId(long newId) {
@@ -239,6 +244,11 @@ public sealed interface Definition {
       String kind = toQueue ? "queue-binding" : "exchange-binding";
       return Key.of(kind, vhost, source, destination, routingKey, table.toString(ISO_8859_1));
     }
+
+    /**
+     * Of the bindings with one routing key and one value of this argument, each message takes one.
+     */
+    public static final String SHARE_GROUP = "x-share-group";
 
     public Key sourceKey() {
       return Exchange.key(vhost, source);
@@ -340,6 +350,39 @@ public sealed interface Definition {
     public TopicLink asCreatorOf(String newTopicId) {
       return new TopicLink(
           queueId, topic, newTopicId, true, declarer, address, offsets, restricted);
+    }
+  }
+
+  /**
+   * What a front end keeps beyond a connection or a node, such as a session or a retained message.
+   * It needs {@link FormatLevel#CLIENT_STATE}.
+   *
+   * @param table the kind of value, whose format is the front end's
+   * @param token a random number that fences {@linkplain Change.Fenced changes}, or 0
+   */
+  @WireId("ClientState")
+  record ClientState(String vhost, String table, String name, long token, byte[] value)
+      implements Definition {
+    public static Key key(String vhost, String table, String name) {
+      return Key.of("client-state", vhost, table, name);
+    }
+
+    @Override
+    public Key key() {
+      return key(vhost, table, name);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof ClientState that
+          && token == that.token
+          && Arrays.equals(value, that.value)
+          && key().equals(that.key());
+    }
+
+    @Override
+    public int hashCode() {
+      return key().hashCode();
     }
   }
 

@@ -13,10 +13,14 @@ import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.wire.FormatLevel;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +45,8 @@ public final class Definitions {
   private final Map<Definition.Key, Set<Binding>> bySource = new ConcurrentHashMap<>();
   private final Map<Definition.Key, Set<Binding>> byDestination = new ConcurrentHashMap<>();
   private final Map<Definition.Key, LostRecords> lost = new ConcurrentHashMap<>();
+  private final Map<List<String>, NavigableMap<String, Definition.ClientState>> tables =
+      new ConcurrentHashMap<>();
   private volatile long revision = revision(UNKNOWN, 0);
 
   /** Returns the offset in the definitions' log up to which every change has been applied. */
@@ -181,6 +187,13 @@ public final class Definitions {
         : Long.MAX_VALUE;
   }
 
+  /**
+   * Returns the client state of one kind by name. Do not keep the map: an empty one is replaced.
+   */
+  public NavigableMap<String, Definition.ClientState> table(String vhost, String table) {
+    return tables.getOrDefault(List.of(vhost, table), Collections.emptyNavigableMap());
+  }
+
   public Set<Binding> bindingsFrom(Definition.Key exchange) {
     return bySource.getOrDefault(exchange, Set.of());
   }
@@ -205,6 +218,11 @@ public final class Definitions {
       queuesByVhost
           .computeIfAbsent(queue.vhost(), name -> new ConcurrentHashMap<>())
           .put(queue.name(), queue);
+    } else if (definition instanceof Definition.ClientState state) {
+      tables
+          .computeIfAbsent(
+              List.of(state.vhost(), state.table()), first -> new ConcurrentSkipListMap<>())
+          .put(state.name(), state);
     } else if (definition instanceof Binding binding) {
       bySource
           .computeIfAbsent(binding.sourceKey(), k -> ConcurrentHashMap.newKeySet(1))
@@ -229,6 +247,10 @@ public final class Definitions {
           queue.vhost(),
           (vhost, queues) ->
               queues.remove(queue.name()) != null && queues.isEmpty() ? null : queues);
+    } else if (old instanceof Definition.ClientState state) {
+      tables.computeIfPresent(
+          List.of(state.vhost(), state.table()),
+          (id, table) -> table.remove(state.name()) != null && table.isEmpty() ? null : table);
     } else if (old instanceof Binding binding) {
       bySource.computeIfPresent(binding.sourceKey(), (k, set) -> without(set, binding));
       byDestination.computeIfPresent(binding.destinationKey(), (k, set) -> without(set, binding));

@@ -3,11 +3,11 @@ package io.castellan.server.amqp.management;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.server.amqp.broker.AmqpBroker;
-import io.castellan.server.amqp.connection.ConnectionInfo;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
+import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.management.NodeReporter.QueueChanges;
 import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.queue.QueueStats;

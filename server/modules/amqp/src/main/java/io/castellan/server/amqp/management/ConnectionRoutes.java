@@ -6,11 +6,11 @@ import static io.castellan.server.amqp.management.ManagementRoutes.Guard.VIEWER;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.broker.AmqpBroker;
-import io.castellan.server.amqp.connection.ConnectionInfo;
-import io.castellan.server.amqp.connection.ConnectionInfo.ChannelInfo;
-import io.castellan.server.amqp.connection.ConnectionInfo.ConsumerInfo;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
+import io.castellan.server.amqp.frontend.ConnectionInfo;
+import io.castellan.server.amqp.frontend.ConnectionInfo.ChannelInfo;
+import io.castellan.server.amqp.frontend.ConnectionInfo.ConsumerInfo;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.amqp.broker.AmqpBroker;
-import io.castellan.server.amqp.connection.ConnectionLogin;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.LostRecords;
 import io.castellan.server.amqp.definition.Passwords;
+import io.castellan.server.amqp.frontend.ClientLogin;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.BufferedHttpBody;
 import io.castellan.server.http.HttpApi;
@@ -178,7 +178,7 @@ final class ManagementHandler implements AutoCloseable {
   }
 
   private ManagementUser authenticate(String authorization, @Nullable String client) {
-    return broker.httpLogins().count(() -> verify(authorization, client));
+    return broker.logins("http").count(() -> verify(authorization, client));
   }
 
   private ManagementUser verify(String authorization, @Nullable String client) {
@@ -193,7 +193,7 @@ final class ManagementHandler implements AutoCloseable {
       throw new ApiException(401, "not_authorized", "Not_Authorized");
     } else if (broker.definitions().areLoginsLocked()) {
       throw ApiException.notAuthorised("Logins are locked because " + LostRecords.LOCK_REASON);
-    } else if (!ConnectionLogin.mayConnectFrom(broker, user.name(), address)) {
+    } else if (!ClientLogin.mayConnectFrom(broker, user.name(), address)) {
       throw ApiException.notAuthorised("User can only log in via localhost");
     } else if (Collections.disjoint(user.tags(), TAGS)) {
       throw ApiException.notAuthorised("Not management user");

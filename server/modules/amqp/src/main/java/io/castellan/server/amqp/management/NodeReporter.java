@@ -5,15 +5,15 @@ import io.castellan.server.amqp.broker.Alarms;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.LoginCounters;
 import io.castellan.server.amqp.config.Plugins;
-import io.castellan.server.amqp.connection.ConnectionInfo;
-import io.castellan.server.amqp.connection.ConnectionInfo.ChannelInfo;
-import io.castellan.server.amqp.connection.Connections;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.amqp.frontend.ConnectionInfo;
+import io.castellan.server.amqp.frontend.ConnectionInfo.ChannelInfo;
+import io.castellan.server.amqp.frontend.Connections;
 import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.queue.QueueStats;
@@ -219,7 +219,7 @@ final class NodeReporter {
         broker.config().configFiles().stream().map(Object::toString).toList(),
         List.copyOf(enabled),
         ports.get(),
-        List.of(broker.amqpLogins().counts(), broker.httpLogins().counts()));
+        broker.loginCounts());
   }
 
   /** Returns the counts of the queues that this node owns. */

@@ -144,7 +144,8 @@ final class Redrive {
         deadLetter.priority(),
         deadLetter.ttlMs(),
         deadLetter.hasDied(),
-        false);
+        false,
+        null);
   }
 
   private boolean mayPublish(Exchange exchange, String key) {

@@ -1,7 +1,7 @@
 package io.castellan.server.amqp.management;
 
-import io.castellan.server.amqp.connection.ConnectionInfo;
-import io.castellan.server.amqp.connection.ConnectionInfo.Traffic;
+import io.castellan.server.amqp.frontend.ConnectionInfo;
+import io.castellan.server.amqp.frontend.ConnectionInfo.Traffic;
 import io.castellan.server.amqp.queue.QueueStats;
 import io.castellan.server.amqp.wire.WireId;
 import java.util.List;

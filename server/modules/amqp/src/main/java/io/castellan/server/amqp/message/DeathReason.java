@@ -61,7 +61,8 @@ public enum DeathReason {
         message.priority(),
         Message.NO_TTL,
         true,
-        false);
+        false,
+        null);
   }
 
   private FieldTable first(Message message, String queue, long nowMs) {

@@ -8,6 +8,7 @@ import io.castellan.amqp.protocol.Content;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
+import io.castellan.amqp.protocol.ShortString;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.server.amqp.wire.Tagged;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param hasDied whether its {@code x-death} header is the server's. A publisher's is delivered,
  *     but as in RabbitMQ 4 it is neither continued nor searched for cycles
  * @param wasDelayed whether a delayed-message exchange has just released it. This is not stored
+ * @param origin null unless it was published with MQTT
  */
 public record Message(
     String exchange,
@@ -38,7 +40,8 @@ public record Message(
     int priority,
     long ttlMs,
     boolean hasDied,
-    @Tagged(1) boolean wasDelayed) {
+    @Tagged(1) boolean wasDelayed,
+    @Tagged(2) @Nullable Origin origin) {
   public static final long NO_TTL = Long.MAX_VALUE;
 
   /** Each of them is routed on the publisher's event loop. */
@@ -49,6 +52,9 @@ public record Message(
 
   private static final int PERSISTENT = 1;
   private static final int HAS_DIED = 2;
+
+  /** The origin follows the body, where older releases skip it. */
+  private static final int HAS_ORIGIN = 4;
 
   /** Makes a message that has never been a dead letter. */
   public Message(
@@ -70,7 +76,8 @@ public record Message(
         priority,
         ttlMs,
         false,
-        false);
+        false,
+        null);
   }
 
   /**
@@ -140,6 +147,11 @@ public record Message(
         ReplyCode.PRECONDITION_FAILED, "invalid expiration '" + expiration + "': " + problem);
   }
 
+  /** Returns as much of the routing key as an AMQP delivery can carry. */
+  public String shortKey() {
+    return ShortString.truncate(routingKey, ShortString.MAX_LENGTH);
+  }
+
   public BasicProperties parseProperties() {
     return BasicProperties.parse(properties);
   }
@@ -165,7 +177,8 @@ public record Message(
         priority,
         ttlMs,
         hasDied,
-        wasDelayed);
+        wasDelayed,
+        origin);
   }
 
   public Message withTtl(long newTtlMs) {
@@ -179,7 +192,8 @@ public record Message(
         priority,
         newTtlMs,
         hasDied,
-        wasDelayed);
+        wasDelayed,
+        origin);
   }
 
   /** Returns the message with its {@code x-death} header, if any, taken as the server's. */
@@ -194,7 +208,8 @@ public record Message(
         priority,
         ttlMs,
         true,
-        wasDelayed);
+        wasDelayed,
+        origin);
   }
 
   public Message afterDelay() {
@@ -208,7 +223,8 @@ public record Message(
         priority,
         ttlMs,
         hasDied,
-        true);
+        true,
+        origin);
   }
 
   /** Returns the message with the TTL of its own {@code expiration}. */
@@ -223,12 +239,15 @@ public record Message(
     for (int i = 0; i < otherKeys.size(); i++) {
       size += Integer.BYTES + otherKeys.get(i).length();
     }
-    return size;
+    return origin == null ? size : size + origin.size();
   }
 
   /** Writes the stored form. */
   public void write(ByteBuf out) {
-    out.writeByte((persistent ? PERSISTENT : 0) | (hasDied ? HAS_DIED : 0));
+    out.writeByte(
+        (persistent ? PERSISTENT : 0)
+            | (hasDied ? HAS_DIED : 0)
+            | (origin != null ? HAS_ORIGIN : 0));
     out.writeShort(priority).writeLong(ttlMs);
     RecordCodec.writeString(out, exchange);
     RecordCodec.writeString(out, routingKey);
@@ -236,6 +255,9 @@ public record Message(
     otherKeys.forEach(key -> RecordCodec.writeString(out, key));
     RecordCodec.writeBytes(out, properties);
     RecordCodec.writeBytes(out, body);
+    if (origin != null) {
+      origin.write(out);
+    }
   }
 
   public static Message read(ByteBuf in) {
@@ -258,6 +280,7 @@ public record Message(
         priority,
         ttlMs,
         (flags & HAS_DIED) != 0,
-        false);
+        false,
+        (flags & HAS_ORIGIN) != 0 ? Origin.read(in) : null);
   }
 }

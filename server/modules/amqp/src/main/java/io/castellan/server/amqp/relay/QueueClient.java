@@ -39,6 +39,11 @@ public interface QueueClient {
   interface Receipt {
     /** Settles the message. The confirm, if any, waits until that is stored. */
     void settle(Outcome outcome, @Nullable Confirm confirm);
+
+    /** Returns the message's number in a classic or quorum queue, which a redelivery keeps. */
+    default long messageId() {
+      return 0;
+    }
   }
 
   /** The channel's side of a consumer. Nothing is called before its subscription is known. */

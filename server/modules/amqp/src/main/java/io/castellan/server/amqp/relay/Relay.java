@@ -4,6 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
+import io.castellan.server.amqp.client.Subscription;
+import io.castellan.server.amqp.client.Subscription.Delivery;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
@@ -250,6 +252,11 @@ public final class Relay implements QueueClient {
               }
             },
             loop);
+  }
+
+  /** Acknowledges a message that an earlier consumer has got. */
+  public void ack(Queue queue, long messageId, Confirm confirm) {
+    session(queue).send(new Op.Settle(queue.id(), messageId, Outcome.ACK), confirm);
   }
 
   @Override

@@ -444,6 +444,11 @@ final class ShardSession {
     }
 
     @Override
+    public long messageId() {
+      return messageId;
+    }
+
+    @Override
     public void settle(Outcome outcome, @Nullable Confirm confirm) {
       held.remove(this);
       send(new Op.Settle(queue, messageId, outcome), confirm);

@@ -13,10 +13,12 @@ import io.castellan.server.amqp.client.AmqpLink;
 import io.castellan.server.amqp.client.RefusedException;
 import io.castellan.server.amqp.config.AmqpUri;
 import io.castellan.server.amqp.config.ShovelConfig;
-import io.castellan.server.amqp.connection.Connections;
+import io.castellan.server.amqp.connection.AmqpConnection;
 import io.castellan.server.amqp.connection.DirectLogin;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Passwords;
+import io.castellan.server.amqp.frontend.ClientKind;
+import io.castellan.server.amqp.frontend.Connections;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
@@ -215,7 +217,12 @@ record ShovelConnector(
             new ChannelInitializer<>() {
               @Override
               protected void initChannel(Channel socket) {
-                connections.acceptDirect(socket, login);
+                connections.accept(
+                    ClientKind.AMQP,
+                    socket,
+                    (InetSocketAddress) socket.remoteAddress(),
+                    (InetSocketAddress) socket.localAddress(),
+                    client -> AmqpConnection.accept(client, login));
               }
             });
     AmqpLink link;

@@ -17,7 +17,10 @@ public final class FormatLevel {
   /** The first level whose queues can be scanned. */
   public static final int SCANS = 3;
 
-  public static final int CURRENT = SCANS;
+  /** The first level with client state, shared bindings and the origins of messages. */
+  public static final int CLIENT_STATE = 4;
+
+  public static final int CURRENT = CLIENT_STATE;
 
   private FormatLevel() {}
 }

@@ -22,6 +22,7 @@ import io.castellan.server.amqp.MemoryLog;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.DirectReplies;
 import io.castellan.server.amqp.definition.ShardId;
+import io.castellan.server.amqp.frontend.SocketOutput;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.MessageMemory;
@@ -187,7 +188,7 @@ class BackpressureTest {
     }
     channel.basicPublish("amq.fanout", "", null, LARGE);
     fill("behind-fan", LARGE);
-    Await.strictly("the first delivery", () -> used(memory.sockets) >= FrameOutput.CHUNK_BYTES);
+    Await.strictly("the first delivery", () -> used(memory.sockets) >= SocketOutput.CHUNK_BYTES);
     assertArrayEquals(LARGE, channel.basicGet("behind-fan", true).getBody());
     busy.close();
     Await.strictly(
@@ -227,7 +228,7 @@ class BackpressureTest {
     broker.alarms().setDiskLimit(Long.MAX_VALUE);
     try {
       raw().consume("no-disk", false);
-      Await.strictly("the first delivery", () -> used(memory.sockets) >= FrameOutput.CHUNK_BYTES);
+      Await.strictly("the first delivery", () -> used(memory.sockets) >= SocketOutput.CHUNK_BYTES);
       consume(channel, "no-disk-other");
       Await.strictly("the second to wait", memory.deliveries::isContended);
       assertEquals(2, connections());

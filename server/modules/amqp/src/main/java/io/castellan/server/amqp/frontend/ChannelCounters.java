@@ -1,11 +1,11 @@
-package io.castellan.server.amqp.connection;
+package io.castellan.server.amqp.frontend;
 
 import org.jspecify.annotations.Nullable;
 
 /** The counts of a channel, or of a vhost on one event loop. Only that loop writes them. */
-final class ChannelCounters {
+public final class ChannelCounters {
   /** In the order of {@link ConnectionInfo.Traffic}. */
-  enum Kind {
+  public enum Kind {
     PUBLISH,
     CONFIRM,
     RETURN_UNROUTABLE,
@@ -28,14 +28,14 @@ final class ChannelCounters {
   }
 
   @SuppressWarnings("EnumOrdinal")
-  void add(Kind kind) {
+  public void add(Kind kind) {
     counts[kind.ordinal()]++;
     if (total != null) {
       total.add(kind);
     }
   }
 
-  ConnectionInfo.Traffic snapshot() {
+  public ConnectionInfo.Traffic snapshot() {
     long[] c = counts;
     return new ConnectionInfo.Traffic(
         c[0], c[1], c[2], c[3], c[4], c[5], c[6], c[7], c[8], c[9], c[10]);

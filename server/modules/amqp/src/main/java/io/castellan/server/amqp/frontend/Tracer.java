@@ -1,4 +1,4 @@
-package io.castellan.server.amqp.connection;
+package io.castellan.server.amqp.frontend;
 
 import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.FieldTable;
@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
 final class Tracer {
   private Tracer() {}
 
-  static void published(AmqpChannel channel, Message message, List<Queue> queues) {
-    if (channel.connection.broker.isTracing(channel.access.vhost())) {
+  static void published(ClientChannel channel, Message message, List<Queue> queues) {
+    if (channel.client.broker.isTracing(channel.access.vhost())) {
       List<FieldValue> names = queues.stream().map(queue -> FieldValue.of(queue.name())).toList();
       trace(
           channel, "publish." + message.exchange(), message, "routed_queues", FieldValue.of(names));
     }
   }
 
-  static void delivered(AmqpChannel channel, Queue queue, QueueClient.Delivery delivery) {
-    if (channel.connection.broker.isTracing(channel.access.vhost())) {
+  static void delivered(ClientChannel channel, Queue queue, QueueClient.Delivery delivery) {
+    if (channel.client.broker.isTracing(channel.access.vhost())) {
       trace(
           channel,
           "deliver." + queue.name(),
@@ -41,8 +41,8 @@ final class Tracer {
   }
 
   private static void trace(
-      AmqpChannel channel, String key, Message message, String extra, FieldValue value) {
-    AmqpConnection connection = channel.connection;
+      ClientChannel channel, String key, Message message, String extra, FieldValue value) {
+    ClientSocket connection = channel.client;
     ExchangeRouter.Table table =
         connection.broker.router().table(channel.access.vhost(), Exchange.TRACE);
     if (table == null
@@ -72,7 +72,7 @@ final class Tracer {
                 "channel",
                 new FieldValue('I', (long) channel.number),
                 "user",
-                FieldValue.of(connection.handshake.user),
+                FieldValue.of(connection.user()),
                 extra,
                 value));
     Message trace =
@@ -82,8 +82,8 @@ final class Tracer {
             BasicProperties.EMPTY.withHeaders(headers.sorted()),
             message.body());
     // No confirm waits for a trace, so it is counted to slow down the connection that causes it.
-    connection.countInFlight(trace.size());
-    Confirm confirm = new Confirm(ok -> connection.countInFlight(-trace.size()));
+    connection.input.countInFlight(trace.size());
+    Confirm confirm = new Confirm(ok -> connection.input.countInFlight(-trace.size()));
     List<Queue> queues = connection.broker.router().route(table, trace);
     queues.removeIf(queue -> !connection.broker.bridge().acceptsForwarded(queue));
     connection.worker.enqueue(queues, trace, confirm);

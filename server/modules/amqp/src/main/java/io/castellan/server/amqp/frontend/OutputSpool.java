@@ -1,4 +1,4 @@
-package io.castellan.server.amqp.connection;
+package io.castellan.server.amqp.frontend;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -67,7 +67,7 @@ final class OutputSpool implements AutoCloseable {
               int written =
                   file.write(
                       buffer.nioBuffer(
-                          from, Math.min(FrameOutput.CHUNK_BYTES, buffer.writerIndex() - from)),
+                          from, Math.min(SocketOutput.CHUNK_BYTES, buffer.writerIndex() - from)),
                       end);
               from += written;
               end += written;
@@ -84,7 +84,7 @@ final class OutputSpool implements AutoCloseable {
         () -> {
           long from = readPosition;
           ByteBuffer chunk =
-              ByteBuffer.allocate((int) Math.min(FrameOutput.CHUNK_BYTES, size - from));
+              ByteBuffer.allocate((int) Math.min(SocketOutput.CHUNK_BYTES, size - from));
           if (requireNonNull(file).read(chunk, from) < 0) {
             throw new IOException("a spool file is too short");
           }

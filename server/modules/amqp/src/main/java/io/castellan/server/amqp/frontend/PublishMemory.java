@@ -1,4 +1,4 @@
-package io.castellan.server.amqp.connection;
+package io.castellan.server.amqp.frontend;
 
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.MemoryPool.Lease;

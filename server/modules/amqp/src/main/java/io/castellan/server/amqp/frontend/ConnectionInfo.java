@@ -1,6 +1,7 @@
-package io.castellan.server.amqp.connection;
+package io.castellan.server.amqp.frontend;
 
 import io.castellan.amqp.protocol.FieldTable;
+import io.castellan.server.amqp.wire.Tagged;
 import java.util.List;
 
 /**
@@ -32,7 +33,11 @@ public record ConnectionInfo(
     long receivedBytes,
     long sentBytes,
     FieldTable clientProperties,
-    List<ChannelInfo> channels) {
+    List<ChannelInfo> channels,
+    @Tagged(1) String protocol) {
+  public ConnectionInfo {
+    protocol = protocol.isEmpty() ? "AMQP 0-9-1" : protocol; // Release 0.4 has no other.
+  }
 
   public record ChannelInfo(
       int number,

@@ -1,15 +1,14 @@
-package io.castellan.server.amqp.connection;
+package io.castellan.server.amqp.frontend;
 
 import io.castellan.amqp.protocol.AmqpException;
-import io.castellan.amqp.protocol.CommandDecoder;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.BrokerWorker;
-import io.castellan.server.amqp.connection.ConnectionInfo.Traffic;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.LostRecords;
+import io.castellan.server.amqp.frontend.ConnectionInfo.Traffic;
 import io.netty.channel.Channel;
 import java.net.InetSocketAddress;
 import java.util.Collection;
@@ -32,6 +31,8 @@ public final class Connections {
   public record Churn(
       long connectionsOpened, long connectionsClosed, long channelsOpened, long channelsClosed) {}
 
+  private record Source(BrokerWorker worker, String protocol) {}
+
   /** How long a node may be cut off from the majority before it sends its clients elsewhere. */
   private static final long MINORITY_MS = 3000;
 
@@ -44,9 +45,9 @@ public final class Connections {
   private static final String EXPELLED = "the cluster has marked this node as down";
 
   private final AmqpBroker broker;
-  private final Set<AmqpConnection> all = ConcurrentHashMap.newKeySet();
+  private final Set<ClientSocket> all = ConcurrentHashMap.newKeySet();
   private final Map<List<String>, Integer> counts = new HashMap<>();
-  private final Map<String, Map<BrokerWorker, ChannelCounters>> totals = new HashMap<>();
+  private final Map<String, Map<Source, ChannelCounters>> totals = new HashMap<>();
   private final Map<String, Traffic> otherTraffic = new HashMap<>();
   private long connectionsOpened;
   private long channelsOpened;
@@ -59,7 +60,7 @@ public final class Connections {
 
   public Connections(AmqpBroker broker) {
     this.broker = broker;
-    broker.onAlarm(() -> forEach(AmqpConnection::onAlarm));
+    broker.onAlarm(() -> forEach(connection -> connection.input.onAlarm()));
     broker
         .catalog()
         .onExclusivesLost(
@@ -86,31 +87,20 @@ public final class Connections {
   }
 
   /**
-   * Makes an accepted socket an AMQP connection. Runs on its event loop. The addresses differ from
-   * the socket's behind a proxy.
+   * Makes an accepted socket a connection. Runs on its event loop. The addresses differ from the
+   * socket's behind a proxy.
    */
-  public void accept(Channel socket, InetSocketAddress peer, InetSocketAddress local) {
-    open(socket, peer, local);
-  }
-
-  /** Like {@link #accept}, for a connection that this node has made to itself. */
-  public void acceptDirect(Channel socket, DirectLogin login) {
-    AmqpConnection connection =
-        open(
-            socket,
-            (InetSocketAddress) socket.remoteAddress(),
-            (InetSocketAddress) socket.localAddress());
-    connection.handshake.direct = login;
-  }
-
-  private AmqpConnection open(Channel socket, InetSocketAddress peer, InetSocketAddress local) {
-    CommandDecoder decoder = new CommandDecoder(broker.config().maxMessageSize());
-    AmqpConnection connection =
-        new AmqpConnection(this, broker.worker(socket.eventLoop()), socket, decoder, peer, local);
-    socket.pipeline().addLast(decoder, connection);
+  public void accept(
+      ClientKind kind,
+      Channel socket,
+      InetSocketAddress peer,
+      InetSocketAddress local,
+      FrontEnd frontEnd) {
+    ClientSocket connection =
+        new ClientSocket(this, broker.worker(socket.eventLoop()), kind, socket, peer, local);
+    connection.start(frontEnd);
     all.add(connection);
     socket.closeFuture().addListener(closed -> all.remove(connection));
-    return connection;
   }
 
   /** Runs every second. */
@@ -181,7 +171,7 @@ public final class Connections {
         .forEach(key -> count(key, change));
   }
 
-  synchronized void admitChannel(String user) {
+  public synchronized void admitChannel(String user) {
     List<String> key = List.of("channels", user);
     checkLimit(
         key,
@@ -194,7 +184,7 @@ public final class Connections {
     channelsOpened++;
   }
 
-  synchronized void onChannelClosed(String user) {
+  public synchronized void onChannelClosed(String user) {
     count(List.of("channels", user), -1);
     channelsClosed++;
   }
@@ -209,10 +199,10 @@ public final class Connections {
     counts.merge(key, change, (a, b) -> a + b == 0 ? null : a + b);
   }
 
-  synchronized ChannelCounters totals(String vhost, BrokerWorker worker) {
+  synchronized ChannelCounters totals(String vhost, BrokerWorker worker, String protocol) {
     return totals
         .computeIfAbsent(vhost, name -> new HashMap<>())
-        .computeIfAbsent(worker, unused -> new ChannelCounters(null));
+        .computeIfAbsent(new Source(worker, protocol), unused -> new ChannelCounters(null));
   }
 
   /** Counts traffic that belongs to no channel. */
@@ -255,7 +245,7 @@ public final class Connections {
     return select(
         filter,
         connection ->
-            connection.fail(new AmqpException(ReplyCode.CONNECTION_FORCED, reason), 0, 0));
+            connection.protocol().fail(new AmqpException(ReplyCode.CONNECTION_FORCED, reason)));
   }
 
   /** Closes every connection, and completes when what they have sent is stored. */
@@ -270,19 +260,19 @@ public final class Connections {
 
   private CompletableFuture<Void> closeAll(String reason) {
     CompletableFuture<?>[] ended =
-        all.stream().map(AmqpConnection::ended).toArray(CompletableFuture<?>[]::new);
+        all.stream().map(ClientSocket::ended).toArray(CompletableFuture<?>[]::new);
     forEach(
         connection ->
-            connection.fail(new AmqpException(ReplyCode.CONNECTION_FORCED, reason), 0, 0));
+            connection.protocol().fail(new AmqpException(ReplyCode.CONNECTION_FORCED, reason)));
     return CompletableFuture.allOf(ended);
   }
 
   private CompletableFuture<List<ConnectionInfo>> select(
-      Predicate<ConnectionInfo> filter, Consumer<AmqpConnection> action) {
+      Predicate<ConnectionInfo> filter, Consumer<ClientSocket> action) {
     Collection<ConnectionInfo> selected = new ConcurrentLinkedQueue<>();
     return forEach(
             connection -> {
-              ConnectionInfo info = connection.describe();
+              ConnectionInfo info = connection.isOpen() ? connection.protocol().describe() : null;
               if (info != null && filter.test(info)) {
                 selected.add(info);
                 action.accept(connection);
@@ -291,7 +281,7 @@ public final class Connections {
         .thenApply(unused -> List.copyOf(selected));
   }
 
-  private CompletableFuture<Void> forEach(Consumer<AmqpConnection> action) {
+  private CompletableFuture<Void> forEach(Consumer<ClientSocket> action) {
     return CompletableFuture.allOf(
         all.stream()
             .collect(Collectors.groupingBy(connection -> connection.worker.loop()))

@@ -1,4 +1,4 @@
-package io.castellan.server.amqp.connection;
+package io.castellan.server.amqp.listener;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
