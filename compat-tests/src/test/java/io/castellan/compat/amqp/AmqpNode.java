@@ -28,13 +28,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A Castellan or RabbitMQ node on 127.0.0.1, with the management API and the user guest. Both get
  * the same files and variables.
  */
 public final class AmqpNode implements AutoCloseable {
-  static final int TIMEOUT_MS = (int) Await.scaledTimeout(30).toMillis();
+  public static final int TIMEOUT_MS = (int) Await.scaledTimeout(30).toMillis();
 
   private final Product product;
   private final Map<String, Integer> ports;
@@ -56,7 +57,8 @@ public final class AmqpNode implements AutoCloseable {
   /**
    * Starts a node of the caller's own. Most tests use {@link Product#shared()} instead.
    *
-   * @param plugins the plugins to enable besides rabbitmq_management
+   * @param plugins the plugins to enable besides rabbitmq_management. Each {@link ProtocolPlugin}
+   *     among them gets a free port; name both MQTT and WEB_MQTT, as the latter implies the former.
    * @param config further lines of rabbitmq.conf
    */
   public static AmqpNode start(
@@ -74,21 +76,39 @@ public final class AmqpNode implements AutoCloseable {
       throws IOException {
     product.assumeAvailable();
     Map<String, Integer> ports = new HashMap<>(otherPorts);
-    ports.put("amqp", FreePorts.free());
-    ports.put("http", FreePorts.free());
+    ports.putAll(freePorts(plugins));
     AmqpNode node = new AmqpNode(product, ports);
     node.configure(directory, plugins, config);
     return node.launchOrKill(directory);
   }
 
-  /** Starts another node that joins this one's cluster. Close it before this one. */
+  private static Map<String, Integer> freePorts(List<String> plugins) {
+    Map<String, Integer> ports = new HashMap<>();
+    ports.put("amqp", FreePorts.free());
+    ports.put("http", FreePorts.free());
+    for (ProtocolPlugin plugin : ProtocolPlugin.values()) {
+      if (plugins.contains(plugin.pluginName())) {
+        ports.put(plugin.toString(), FreePorts.free());
+      }
+    }
+    return ports;
+  }
+
+  private Stream<ProtocolPlugin> protocols() {
+    return Stream.of(ProtocolPlugin.values())
+        .filter(plugin -> ports.containsKey(plugin.toString()));
+  }
+
+  /**
+   * Starts a node with the same protocols that joins this one's cluster. Close it before this one.
+   */
   public AmqpNode startPeer(String name, Path directory) throws IOException {
-    AmqpNode peer =
-        new AmqpNode(product, Map.of("amqp", FreePorts.free(), "http", FreePorts.free()));
+    List<String> plugins = protocols().map(ProtocolPlugin::pluginName).toList();
+    AmqpNode peer = new AmqpNode(product, freePorts(plugins));
     String peerName = name + "@localhost";
     peer.configure(
         directory,
-        List.of(),
+        plugins,
         List.of(
             "cluster_formation.classic_config.nodes.1 = " + environment.get("RABBITMQ_NODENAME"),
             "cluster_formation.classic_config.nodes.2 = " + peerName));
@@ -133,6 +153,11 @@ public final class AmqpNode implements AutoCloseable {
   /** Returns the port of a shared node's TLS listener; see {@link TestCertificates}. */
   public int tlsPort() {
     return port("tls");
+  }
+
+  /** Returns the port of a plug-in's TLS listener on a shared node. */
+  public int tlsPort(ProtocolPlugin plugin) {
+    return port(plugin + "/tls");
   }
 
   /** Returns the port of a shared node's Prometheus endpoint. */
@@ -240,7 +265,7 @@ public final class AmqpNode implements AutoCloseable {
   }
 
   /** Runs a program to its end, or kills it after two minutes. */
-  static CliToolResult run(List<String> command, Map<String, String> variables)
+  public static CliToolResult run(List<String> command, Map<String, String> variables)
       throws IOException, InterruptedException {
     Path out = Files.createTempFile("castellan-amqp-", ".out");
     Path err = Files.createTempFile("castellan-amqp-", ".err");
@@ -262,7 +287,7 @@ public final class AmqpNode implements AutoCloseable {
   }
 
   /** Kills the server with SIGKILL, and starts it again on its data and ports. */
-  void killAndRestart() throws IOException {
+  public void killAndRestart() throws IOException {
     processes.forEach(ServerProcess::kill);
     startAgain();
   }
@@ -292,6 +317,11 @@ public final class AmqpNode implements AutoCloseable {
     return List.copyOf(processes);
   }
 
+  /** Returns the port of a plug-in's listener without TLS. */
+  public int port(ProtocolPlugin plugin) {
+    return port(plugin.toString());
+  }
+
   private int port(String listener) {
     assumeTrue(ports.containsKey(listener), "This server has no " + listener + " listener");
     return ports.getOrDefault(listener, 0);
@@ -303,6 +333,7 @@ public final class AmqpNode implements AutoCloseable {
     lines.add("listeners.tcp.default = 127.0.0.1:" + amqpPort());
     lines.add("management.tcp.ip = 127.0.0.1");
     lines.add("management.tcp.port = " + httpPort());
+    protocols().forEach(plugin -> lines.addAll(plugin.listener(port(plugin))));
     lines.addAll(config);
     Path configFile = Files.write(directory.resolve("rabbitmq.conf"), lines);
     List<String> enabled = new ArrayList<>(List.of("rabbitmq_management"));

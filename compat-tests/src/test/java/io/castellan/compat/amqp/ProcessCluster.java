@@ -1,5 +1,7 @@
 package io.castellan.compat.amqp;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.deployment.ExternalCommand;
@@ -17,9 +19,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +50,10 @@ final class ProcessCluster implements AutoCloseable {
     /** The proxy's port for this node's management API. */
     final int httpFront = FreePorts.free();
 
+    /** Each plug-in's port on the proxy, which falls back as {@link #amqpFront} does. */
+    private final Map<ProtocolPlugin, Integer> fronts = new EnumMap<>(ProtocolPlugin.class);
+
+    private final Map<ProtocolPlugin, Integer> ports = new EnumMap<>(ProtocolPlugin.class);
     private final int amqpPort = network == null ? FreePorts.free() : 5672;
     private final int httpPort = network == null ? FreePorts.free() : 15672;
     private final @Nullable String namespace;
@@ -75,6 +83,23 @@ final class ProcessCluster implements AutoCloseable {
         variables.put("CASTELLAN_NODE_REGISTRY", home.resolve("registry").toString());
       }
       variables.put("RABBITMQ_NODENAME", node);
+    }
+
+    private void enable(List<ProtocolPlugin> plugins) throws IOException {
+      Path etc = Files.createDirectories(home.resolve("etc/rabbitmq"));
+      for (ProtocolPlugin plugin : plugins) {
+        int port = FreePorts.free();
+        ports.put(plugin, port);
+        fronts.put(plugin, FreePorts.free());
+        Files.write(etc.resolve("rabbitmq.conf"), plugin.listener(port), CREATE, APPEND);
+      }
+      Files.writeString(
+          etc.resolve("enabled_plugins"),
+          plugins.stream().map(ProtocolPlugin::pluginName).toList() + ".\n");
+    }
+
+    int front(ProtocolPlugin plugin) {
+      return requireNonNull(fronts.get(plugin));
     }
 
     private List<String> command(String script, String... arguments) {
@@ -142,13 +167,17 @@ final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  ProcessCluster(Path root) throws IOException {
+  ProcessCluster(Path root, ProtocolPlugin... plugins) throws IOException {
     scripts = BinScriptsFixture.create(Files.createDirectories(root.resolve("castellan")));
     boolean mayIsolate =
         ExternalCommand.of("unshare", "-nm", "ip", "link", "add", "type", "veth").succeeds();
     network = mayIsolate ? new SimulatedContainerNetwork(root) : null;
     for (String name : List.of("first", "second", "third")) {
-      hosts.add(new Host(root, name));
+      Host host = new Host(root, name);
+      if (plugins.length > 0) {
+        host.enable(List.of(plugins));
+      }
+      hosts.add(host);
     }
     proxy = startProxy(Files.createDirectories(root.resolve("haproxy")));
   }
@@ -159,11 +188,11 @@ final class ProcessCluster implements AutoCloseable {
     lines.add("defaults\nmode tcp\noption redispatch 1\ntimeout connect 5s");
     lines.add("timeout client 1h\ntimeout server 1h");
     for (Host host : hosts) {
-      lines.add("listen amqp-%1$d\nbind 127.0.0.1:%1$d".formatted(host.amqpFront));
-      for (Host target : hosts) {
-        String role = target.equals(host) ? "" : " backup";
-        lines.add(target.backend(target.amqpPort) + " check inter 200 fall 1 rise 1" + role);
-      }
+      lines.addAll(preferring(host, host.amqpFront, target -> target.amqpPort));
+      host.fronts.forEach(
+          (plugin, front) ->
+              lines.addAll(
+                  preferring(host, front, target -> requireNonNull(target.ports.get(plugin)))));
       lines.add("listen http-%1$d\nbind 127.0.0.1:%1$d\nretries 0".formatted(host.httpFront));
       lines.add(host.backend(host.httpPort));
     }
@@ -179,6 +208,16 @@ final class ProcessCluster implements AutoCloseable {
           return true;
         },
         PATIENCE);
+  }
+
+  private List<String> preferring(Host host, int front, ToIntFunction<Host> port) {
+    List<String> lines = new ArrayList<>();
+    lines.add("listen clients-%1$d\nbind 127.0.0.1:%1$d".formatted(front));
+    for (Host target : hosts) {
+      String role = target.equals(host) ? "" : " backup";
+      lines.add(target.backend(port.applyAsInt(target)) + " check inter 200 fall 1 rise 1" + role);
+    }
+    return lines;
   }
 
   List<Host> hosts() {

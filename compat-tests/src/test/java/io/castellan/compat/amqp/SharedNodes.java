@@ -5,14 +5,16 @@ import io.castellan.compat.harness.ServerLogErrorScanner;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.FreePorts;
+import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** One node of each product for all the tests in a JVM, because RabbitMQ is slow to start. */
-final class SharedNodes {
-  static final int MAX_MESSAGE_BYTES = 4 << 20;
+public final class SharedNodes {
+  public static final int MAX_MESSAGE_BYTES = 4 << 20;
 
   private static final List<String> PLUGINS =
       List.of(
@@ -47,7 +49,7 @@ final class SharedNodes {
     return node;
   }
 
-  static synchronized TestCertificates certificates() throws Exception {
+  public static synchronized TestCertificates certificates() throws Exception {
     if (certificates == null) {
       certificates = TestCertificates.generate(WORKSPACE.directory("tls"));
     }
@@ -74,30 +76,42 @@ final class SharedNodes {
     int prometheusPort = FreePorts.free();
     TestCertificates tls = certificates();
     List<String> config =
-        List.of(
-            "listeners.ssl.default = 127.0.0.1:" + tlsPort,
-            "ssl_options.cacertfile = " + tls.authorityFile(),
-            "ssl_options.certfile = " + tls.certificateFile(),
-            "ssl_options.keyfile = " + tls.keyFile(),
-            "ssl_options.verify = verify_peer",
-            "ssl_options.fail_if_no_peer_cert = false",
-            "auth_mechanisms.1 = PLAIN",
-            "auth_mechanisms.2 = AMQPLAIN",
-            "auth_mechanisms.3 = ANONYMOUS",
-            "auth_mechanisms.4 = EXTERNAL",
-            "auth_mechanisms.5 = RABBIT-CR-DEMO",
-            "max_message_size = " + MAX_MESSAGE_BYTES,
-            "prometheus.tcp.ip = 127.0.0.1",
-            "prometheus.tcp.port = " + prometheusPort);
+        new ArrayList<>(
+            List.of(
+                "listeners.ssl.default = 127.0.0.1:" + tlsPort,
+                "ssl_options.cacertfile = " + tls.authorityFile(),
+                "ssl_options.certfile = " + tls.certificateFile(),
+                "ssl_options.keyfile = " + tls.keyFile(),
+                "ssl_options.verify = verify_peer",
+                "ssl_options.fail_if_no_peer_cert = false",
+                "auth_mechanisms.1 = PLAIN",
+                "auth_mechanisms.2 = AMQPLAIN",
+                "auth_mechanisms.3 = ANONYMOUS",
+                "auth_mechanisms.4 = EXTERNAL",
+                "auth_mechanisms.5 = RABBIT-CR-DEMO",
+                "max_message_size = " + MAX_MESSAGE_BYTES,
+                "prometheus.tcp.ip = 127.0.0.1",
+                "prometheus.tcp.port = " + prometheusPort));
+    List<String> plugins = new ArrayList<>(PLUGINS);
+    Map<String, Integer> ports =
+        new HashMap<>(Map.of("tls", tlsPort, "prometheus", prometheusPort));
+    for (ProtocolPlugin plugin : ProtocolPlugin.values()) {
+      if (product == Product.RABBITMQ || hasFrontEnd(plugin)) {
+        int port = FreePorts.free();
+        plugins.add(plugin.pluginName());
+        ports.put(plugin + "/tls", port);
+        config.addAll(plugin.tlsListener(port, tls));
+      }
+    }
     AmqpNode node =
-        AmqpNode.start(
-            product,
-            WORKSPACE.directory(product.toString()),
-            PLUGINS,
-            config,
-            Map.of("tls", tlsPort, "prometheus", prometheusPort));
+        AmqpNode.start(product, WORKSPACE.directory(product.toString()), plugins, config, ports);
     node.processes().forEach(process -> ProcessLeakCheck.exempt(process.pid()));
     return node;
+  }
+
+  private static boolean hasFrontEnd(ProtocolPlugin plugin) {
+    String name = plugin.toString().endsWith("mqtt") ? "mqtt/Mqtt" : "stomp/Stomp";
+    return SharedNodes.class.getResource("/io/castellan/server/" + name + "FrontEnd.class") != null;
   }
 
   private static void end() {

@@ -21,8 +21,8 @@ import javax.net.ssl.TrustManagerFactory;
  * A certificate authority, and the certificates that it issued to a server and a client. A {@link
  * SelfSignedKeyStore} will not do, because Erlang rejects a self-signed peer even if it is trusted.
  */
-record TestCertificates(Path directory) {
-  static final String CLIENT_NAME = "CN=client,O=Example";
+public record TestCertificates(Path directory) {
+  public static final String CLIENT_NAME = "CN=client,O=Example";
 
   private static final char[] PASSWORD = SelfSignedKeyStore.PASSWORD.toCharArray();
 
@@ -39,7 +39,7 @@ record TestCertificates(Path directory) {
     return files;
   }
 
-  Path authorityFile() {
+  public Path authorityFile() {
     return directory.resolve("authority.pem");
   }
 
@@ -52,7 +52,8 @@ record TestCertificates(Path directory) {
   }
 
   /** Returns a client's context, which trusts the authority. */
-  SSLContext clientContext(boolean withCertificate) throws IOException, GeneralSecurityException {
+  public SSLContext clientContext(boolean withCertificate)
+      throws IOException, GeneralSecurityException {
     KeyStore all = open();
     KeyStore own = KeyStore.getInstance("PKCS12");
     own.load(null, null);
