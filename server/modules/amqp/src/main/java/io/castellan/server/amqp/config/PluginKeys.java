@@ -10,6 +10,8 @@ import java.util.Set;
  * may be while the node runs, and each method may throw a {@code ConfigException}. Thread-safe.
  */
 public final class PluginKeys {
+  private static final int LOGIN_BYTES = 64 * 1024;
+
   private final AmqpSettings settings;
   private final ListenerKeys addresses;
   private final PortOffset offset;
@@ -56,13 +58,25 @@ public final class PluginKeys {
   }
 
   private PluginPort.Web web(String prefix) {
+    boolean mqtt = prefix.equals("web_mqtt");
+    int packetBytes = mqtt ? mqtt().maxPacketBytes() : stomp().maxFrameBytes();
+    int loginBytes = (mqtt ? mqtt().maxConnectBytes() : LOGIN_BYTES) + LOGIN_BYTES;
+    // A frame may have several packets, and the protocol has the better error for a large one.
+    int usualBytes = packetBytes + (16 << 20);
+    int frameBytes =
+        (int)
+            Math.min(
+                usualBytes,
+                AmqpConfig.limit(
+                    settings, prefix + ".ws_opts.max_frame_size", usualBytes, 0, Long.MAX_VALUE));
     return new PluginPort.Web(
         settings.get(prefix + ".ws_path").map(Setting::unquoted).orElse("/ws"),
         settings.below(prefix + ".allow_origins").values().stream().map(Setting::unquoted).toList(),
         (int)
             AmqpConfig.limit(
                 settings, prefix + ".max_connections", Integer.MAX_VALUE, 0, Integer.MAX_VALUE),
-        prefix.equals("web_stomp")
-            && settings.choice("web_stomp.ws_frame", List.of("text", "binary")).equals("text"));
+        !mqtt && settings.choice("web_stomp.ws_frame", List.of("text", "binary")).equals("text"),
+        Math.min(loginBytes, frameBytes),
+        frameBytes);
   }
 }

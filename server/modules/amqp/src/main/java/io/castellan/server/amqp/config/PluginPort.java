@@ -20,5 +20,11 @@ public record PluginPort(
    * @param origins the other sites whose pages are trusted like this one's; {@code *} for all
    * @param textFrames whether frames that are valid UTF-8 are sent as text
    */
-  public record Web(String path, List<String> origins, int maxConnections, boolean textFrames) {}
+  public record Web(
+      String path,
+      List<String> origins,
+      int maxConnections,
+      boolean textFrames,
+      int maxLoginFrameBytes,
+      int maxFrameBytes) {}
 }

@@ -48,7 +48,7 @@ public final class ClientListeners implements AutoCloseable {
       int proxyTimeoutMs) {
     this.kind = kind;
     this.config = config;
-    this.frontEnd = frontEnd;
+    this.frontEnd = config.web() == null ? frontEnd : new WebFrontEnd(config.web(), frontEnd);
     this.transport = transport;
     this.connections = connections;
     this.proxyTimeoutMs = proxyTimeoutMs;

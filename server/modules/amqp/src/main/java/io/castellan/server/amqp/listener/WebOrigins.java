@@ -1,0 +1,54 @@
+package io.castellan.server.amqp.listener;
+
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Tells whether the page that opens a WebSocket is from another site. */
+final class WebOrigins {
+  private static final int MAX_LOGGED_CHARS = 200;
+
+  /** An origin or a Host header. Paho leaves out the brackets of an IPv6 address. */
+  private static final Pattern AUTHORITY = Pattern.compile("(?:[a-z]+://)?([^/]+?)(?::\\d+)?/?");
+
+  private WebOrigins() {}
+
+  /** Returns a request's origin, or null if it has none, the server's own or an allowed one. */
+  static @Nullable String foreign(HttpHeaders headers, InetAddress peer, List<String> allowed) {
+    String origin =
+        headers.get(HttpHeaderNames.ORIGIN, headers.get(HttpHeaderNames.SEC_WEBSOCKET_ORIGIN));
+    if (origin == null
+        || allowed.contains("*")
+        || allowed.stream().anyMatch(origin::equalsIgnoreCase)) {
+      return null;
+    }
+    String page = host(origin);
+    String server = host(headers.get(HttpHeaderNames.HOST, ""));
+    boolean same = !page.isEmpty() && page.equals(server);
+    // Any site can point its own name at 127.0.0.1 (DNS rebinding), so there the same name proves
+    // nothing of a browser. Libraries such as Paho make up an origin from the server's name, but
+    // send no User-Agent, which a page cannot leave out.
+    boolean own =
+        peer.isLoopbackAddress()
+            ? isLoopback(page) || (same && !headers.contains(HttpHeaderNames.USER_AGENT))
+            : same || (isLoopback(page) && isLoopback(server));
+    return own ? null : origin.substring(0, Math.min(origin.length(), MAX_LOGGED_CHARS));
+  }
+
+  private static String host(String authority) {
+    Matcher parts = AUTHORITY.matcher(authority.toLowerCase(Locale.ROOT));
+    return parts.matches() ? parts.group(1) : "";
+  }
+
+  private static boolean isLoopback(String host) {
+    InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
+    // Browsers never ask DNS for these names (RFC 6761).
+    return address == null ? ("." + host).endsWith(".localhost") : address.isLoopbackAddress();
+  }
+}
