@@ -32,10 +32,17 @@ class WebSocketTest {
   private static final int BINARY = 0x82;
   private static final int CLOSE = 0x88;
   private static final String REQUEST =
-      "GET /ws?a=b HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: WebSocket\r\n"
-          + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n"
-          + "Origin: http://localhost:3000\r\n"
-          + "Sec-WebSocket-Protocol: v10.stomp, v12.stomp, mqttv3.1\r\n\r\n";
+      """
+      GET /ws?a=b HTTP/1.1\r
+      Host: localhost\r
+      Connection: Upgrade\r
+      Upgrade: WebSocket\r
+      Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r
+      Sec-WebSocket-Version: 13\r
+      Origin: http://localhost:3000\r
+      Sec-WebSocket-Protocol: v10.stomp, v12.stomp, mqttv3.1\r
+      \r
+      """;
 
   private static MemoryCluster cluster;
 
