@@ -18,6 +18,7 @@ bench() {
     ${TMPDIR:+"-Djava.io.tmpdir=$TMPDIR"} \
     ${CASTELLAN_BENCH_SCALE_PERCENT:+"-Dcastellan.bench.scale.percent=$CASTELLAN_BENCH_SCALE_PERCENT"} \
     ${CASTELLAN_BENCH_PARTITIONS:+"-Dcastellan.bench.partitions=$CASTELLAN_BENCH_PARTITIONS"} \
+    ${CASTELLAN_BENCH_MQTT_SECONDS:+"-Dcastellan.bench.mqtt.seconds=$CASTELLAN_BENCH_MQTT_SECONDS"} \
     ${CASTELLAN_BENCH_COMMITS:+"-Dcastellan.bench.commits=$CASTELLAN_BENCH_COMMITS"} -Dcastellan.classpath.file="$tests/castellan.classpath" \
     -cp "$bench/test-classes:$tests/test-classes:$(cat "$bench/bench.classpath")" io.castellan.compat.bench.BenchmarkMain "$@"
 }

@@ -116,6 +116,8 @@ enum BenchmarkPhase {
   AMQP_RESTART(QueueStateBenchmark::measureRestart, Selection.ONLY_BY_NAME),
   /** Compares 5,000 and 50,000 idle queues, and 200 and 2,000 idle consumers of a stream. */
   AMQP_IDLE(QueueStateBenchmark::measureIdle, Selection.ONLY_BY_NAME),
+  /** Compares 15,000 MQTT devices with RabbitMQ and Mosquitto, which must be installed. */
+  MQTT(MqttBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures ten million queued messages, and 10,000 queues. */
   QUEUES(QueueScaleBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures the schema registry's load time and lookups, with 500 and with 50,000 schemas. */
