@@ -19,10 +19,6 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-codec-stomp</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-common</artifactId>
       <version>${project.version}</version>

@@ -12,13 +12,13 @@ import java.nio.charset.CharsetDecoder;
  * a byte that is not valid UTF-8 becomes the lone surrogate U+DC00 plus that byte, which valid
  * input never gives, and is written back as it came (the scheme of Python's PEP 383).
  */
-final class Utf8 {
+public final class Utf8 {
   private static final char ESCAPE = 0xDC00;
   private static final char REPLACEMENT = 0xFFFD;
 
   private Utf8() {}
 
-  static String read(ByteBuf in, int length) {
+  public static String read(ByteBuf in, int length) {
     if (length == 0) {
       return "";
     }
@@ -28,7 +28,7 @@ final class Utf8 {
     return text.indexOf(REPLACEMENT) < 0 ? text : escape(in.nioBuffer(start, length));
   }
 
-  static void write(ByteBuf out, String text) {
+  public static void write(ByteBuf out, String text) {
     int start = 0;
     for (int i = nextEscape(text, 0); i >= 0; i = nextEscape(text, start)) {
       out.writeBytes(text.substring(start, i).getBytes(UTF_8)).writeByte(text.charAt(i));

@@ -1,7 +1,9 @@
 package io.castellan.server.amqpnode;
 
 import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.amqp.frontend.FrontEnd;
+import io.castellan.server.stomp.StompFrontEnd;
 
 /** The protocols that plug-ins add to the AMQP server. */
 public final class FrontEnds {
@@ -9,6 +11,9 @@ public final class FrontEnds {
 
   /** See {@link FrontEnd.Factory}. */
   public static FrontEnd start(String plugin, AmqpBroker broker) {
+    if (plugin.equals(Plugins.STOMP)) {
+      return new StompFrontEnd(broker);
+    }
     throw new IllegalArgumentException(plugin + " has no front end");
   }
 }

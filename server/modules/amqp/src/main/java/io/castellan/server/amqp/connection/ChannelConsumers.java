@@ -12,7 +12,6 @@ import io.castellan.server.amqp.broker.DirectReplies;
 import io.castellan.server.amqp.broker.Topology;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.definition.Definition.Queue;
-import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.frontend.ChannelCounters.Kind;
 import io.castellan.server.amqp.frontend.ConnectionInfo.ChannelInfo;
@@ -123,11 +122,6 @@ final class ChannelConsumers {
     channel.send(new BasicMethod.QosOk());
   }
 
-  private long timeoutMs(Queue queue) {
-    long own = QueueSettings.of(connection.broker.definitions(), queue).consumerTimeoutMs();
-    return own == QueueSettings.NONE ? connection.broker.config().consumerTimeoutMs() : own;
-  }
-
   private void get(BasicMethod.Get get) {
     Queue queue = declarations.readable(get.queue());
     if (queue.type() == QueueType.QUORUM
@@ -160,7 +154,7 @@ final class ChannelConsumers {
                   message.exchange(),
                   message.shortKey(),
                   delivery.remaining());
-          send(getOk, queue, delivery, get.noAck(), false, timeoutMs(queue));
+          send(getOk, queue, delivery, get.noAck(), false, channel.core.ackTimeoutMs(queue));
         });
   }
 
@@ -323,7 +317,7 @@ final class ChannelConsumers {
       this.options = options;
       FieldValue own = options.arguments().get("x-consumer-timeout");
       Long ownMs = own == null ? null : own.asLong();
-      this.timeoutMs = ownMs != null ? ownMs : timeoutMs(queue);
+      this.timeoutMs = ownMs != null ? ownMs : channel.core.ackTimeoutMs(queue);
     }
 
     Subscription subscription() {

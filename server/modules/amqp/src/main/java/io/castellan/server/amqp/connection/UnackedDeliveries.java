@@ -11,7 +11,6 @@ import io.castellan.server.amqp.relay.QueueClient;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -132,14 +131,7 @@ final class UnackedDeliveries {
   void checkTimeout(long nowMs) {
     Entry oldest = entries.isEmpty() ? null : entries.firstEntry().getValue();
     if (oldest != null && nowMs - oldest.sinceMs > oldest.timeoutMs) {
-      String detail =
-          "delivery acknowledgement on channel %d timed out. Timeout value used: %d ms. This timeout value can be configured, see consumers doc guide to learn more";
-      channel.fail(
-          new AmqpException(
-              ReplyCode.PRECONDITION_FAILED,
-              String.format(Locale.ROOT, detail, channel.number, oldest.timeoutMs)),
-          0,
-          0);
+      channel.fail(channel.core.ackTimeout(oldest.timeoutMs), 0, 0);
     }
   }
 }

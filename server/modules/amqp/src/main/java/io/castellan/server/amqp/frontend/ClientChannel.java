@@ -6,6 +6,7 @@ import io.castellan.server.amqp.broker.DirectReplies;
 import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.broker.VhostAccess.Right;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient;
@@ -158,6 +159,20 @@ public final class ClientChannel {
     if (delivery.redelivered()) {
       counters.add(ChannelCounters.Kind.REDELIVER);
     }
+  }
+
+  /** Returns how long a delivery from a queue may stay unacknowledged. */
+  public long ackTimeoutMs(Queue queue) {
+    long own = QueueSettings.of(client.broker.definitions(), queue).consumerTimeoutMs();
+    return own == QueueSettings.NONE ? client.broker.config().consumerTimeoutMs() : own;
+  }
+
+  /** Returns the error for a delivery that has stayed longer. */
+  public AmqpException ackTimeout(long timeoutMs) {
+    return new AmqpException(
+        ReplyCode.PRECONDITION_FAILED,
+        "delivery acknowledgement on channel %s timed out. Timeout value used: %s ms. This timeout value can be configured, see consumers doc guide to learn more"
+            .formatted(number, timeoutMs));
   }
 
   /** Lets a consumer have further messages once the socket has taken those that it has got. */
