@@ -16,6 +16,7 @@ import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.message.Origin;
 import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient.Delivery;
@@ -126,10 +127,11 @@ final class Redrive {
                 .findFirst()
                 .orElse(null));
     Exchange exchange = broker.definitions().exchange(source.vhost(), text(death.get("exchange")));
+    Origin origin = deadLetter.originFor(key);
     boolean original =
         exchange != null
             && !exchange.name().isEmpty()
-            && ShortString.length(key) <= ShortString.MAX_LENGTH
+            && (origin != null || ShortString.length(key) <= ShortString.MAX_LENGTH)
             && mayPublish(exchange, key);
     // A quorum queue adds its count to each delivery.
     BasicProperties properties =
@@ -145,7 +147,7 @@ final class Redrive {
         deadLetter.ttlMs(),
         deadLetter.hasDied(),
         false,
-        null);
+        original ? origin : null);
   }
 
   private boolean mayPublish(Exchange exchange, String key) {

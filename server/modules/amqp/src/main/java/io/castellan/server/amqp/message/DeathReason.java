@@ -51,9 +51,10 @@ public enum DeathReason {
       headers = summarize(headers, "x-first-death-", queue, message);
     }
     headers = summarize(headers, "x-last-death-", queue, message);
+    String key = routingKey == null ? message.routingKey() : routingKey;
     return new Message(
         exchange,
-        routingKey == null ? message.routingKey() : routingKey,
+        key,
         routingKey == null ? message.otherKeys() : List.of(),
         properties.withExpiration(null).withHeaders(headers.sorted()).toBytes(),
         message.body(),
@@ -62,7 +63,7 @@ public enum DeathReason {
         Message.NO_TTL,
         true,
         false,
-        null);
+        message.originFor(key));
   }
 
   private FieldTable first(Message message, String queue, long nowMs) {

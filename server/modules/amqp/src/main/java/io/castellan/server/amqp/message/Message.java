@@ -56,6 +56,9 @@ public record Message(
   /** The origin follows the body, where older releases skip it. */
   private static final int HAS_ORIGIN = 4;
 
+  /** The whole routing key comes last. Older releases find one that they can deliver. */
+  private static final int HAS_LONG_KEY = 8;
+
   /** Makes a message that has never been a dead letter. */
   public Message(
       String exchange,
@@ -152,6 +155,18 @@ public record Message(
     return ShortString.truncate(routingKey, ShortString.MAX_LENGTH);
   }
 
+  /** Returns the {@link Origin#publishId}, or 0. */
+  public long publishId() {
+    return origin == null ? 0 : origin.publishId();
+  }
+
+  /**
+   * Returns the origin for a copy with a routing key. Under another key, its topic would be wrong.
+   */
+  public @Nullable Origin originFor(String key) {
+    return origin != null && key.equals(routingKey) ? origin.withoutId() : null;
+  }
+
   public BasicProperties parseProperties() {
     return BasicProperties.parse(properties);
   }
@@ -244,19 +259,24 @@ public record Message(
 
   /** Writes the stored form. */
   public void write(ByteBuf out) {
+    boolean longKey = origin != null && ShortString.length(routingKey) > ShortString.MAX_LENGTH;
     out.writeByte(
         (persistent ? PERSISTENT : 0)
             | (hasDied ? HAS_DIED : 0)
-            | (origin != null ? HAS_ORIGIN : 0));
+            | (origin != null ? HAS_ORIGIN : 0)
+            | (longKey ? HAS_LONG_KEY : 0));
     out.writeShort(priority).writeLong(ttlMs);
     RecordCodec.writeString(out, exchange);
-    RecordCodec.writeString(out, routingKey);
+    RecordCodec.writeString(out, longKey ? shortKey() : routingKey);
     out.writeInt(otherKeys.size());
     otherKeys.forEach(key -> RecordCodec.writeString(out, key));
     RecordCodec.writeBytes(out, properties);
     RecordCodec.writeBytes(out, body);
     if (origin != null) {
       origin.write(out);
+    }
+    if (longKey) {
+      RecordCodec.writeString(out, routingKey);
     }
   }
 
@@ -270,6 +290,10 @@ public record Message(
     Arrays.setAll(otherKeys, i -> RecordCodec.readString(in));
     byte[] properties = RecordCodec.readBytes(in);
     byte[] body = RecordCodec.readBytes(in);
+    Origin origin = (flags & HAS_ORIGIN) != 0 ? Origin.read(in) : null;
+    if ((flags & HAS_LONG_KEY) != 0) {
+      routingKey = RecordCodec.readString(in);
+    }
     return new Message(
         exchange,
         routingKey,
@@ -281,6 +305,6 @@ public record Message(
         ttlMs,
         (flags & HAS_DIED) != 0,
         false,
-        (flags & HAS_ORIGIN) != 0 ? Origin.read(in) : null);
+        origin);
   }
 }

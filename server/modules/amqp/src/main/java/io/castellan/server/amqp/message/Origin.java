@@ -12,6 +12,23 @@ import io.netty.buffer.ByteBuf;
  *     shard that has stored it skips the repeat
  */
 public record Origin(String topic, byte[] properties, long publishId) {
+  /** Combines a publish id with another number. Shards store the result, so it never changes. */
+  public static long hash(long publishId, long other) {
+    return mix(mix(publishId) + other);
+  }
+
+  /** The finalizer of SplitMix64. */
+  private static long mix(long value) {
+    value = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
+    value = (value ^ (value >>> 27)) * 0x94d049bb133111ebL;
+    return value ^ (value >>> 31);
+  }
+
+  /** Returns the origin of a copy that the server makes, which is not a repeat. */
+  Origin withoutId() {
+    return new Origin(topic, properties, 0);
+  }
+
   int size() {
     return 2 * Integer.BYTES + topic.length() + properties.length;
   }

@@ -63,6 +63,12 @@ final class Block {
   /** The {@link LeaderClock}'s time. It ends each block after which the shard has messages. */
   private static final int TIME = 6;
 
+  /** One of the {@link PublishKeys}. */
+  private static final int PUBLISHED = 7;
+
+  /** All of them, in place of the earlier ones. */
+  private static final int PUBLISH_KEYS = 8;
+
   /** The stored code of a reason is its index. */
   static final List<DeathReason> DEATHS =
       List.of(
@@ -102,6 +108,10 @@ final class Block {
     default void ended(long queue, @Nullable QueueEnd end) {}
 
     default void time(long timeMs) {}
+
+    default void published(long key) {}
+
+    default void publishKeys(long... keys) {}
 
     default void deleted(long queue) {}
 
@@ -203,6 +213,12 @@ final class Block {
               in.readLong(), new QueueName(RecordCodec.readString(in), RecordCodec.readString(in)));
       case ENDED -> visitor.ended(in.readLong(), in.isReadable() ? QueueEnd.read(in) : null);
       case TIME -> visitor.time(in.readLong());
+      case PUBLISHED -> visitor.published(in.readLong());
+      case PUBLISH_KEYS -> {
+        long[] keys = new long[in.readableBytes() / Long.BYTES];
+        Arrays.setAll(keys, i -> in.readLong());
+        visitor.publishKeys(keys);
+      }
       case DELETED -> visitor.deleted(in.readLong());
       case RENUMBERED -> visitor.renumbered(in.readLong(), in.readLong());
       default -> {}
@@ -375,6 +391,14 @@ final class Block {
 
     void time(long timeMs) {
       extension(TIME, () -> changes.writeLong(timeMs));
+    }
+
+    void published(long key) {
+      extension(PUBLISHED, () -> changes.writeLong(key));
+    }
+
+    void publishKeys(long... keys) {
+      extension(PUBLISH_KEYS, () -> Arrays.stream(keys).forEach(changes::writeLong));
     }
 
     void deleted(long queue) {

@@ -1,6 +1,5 @@
 package io.castellan.server.amqp.shard;
 
-import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.amqp.protocol.FieldTable;
@@ -53,6 +52,11 @@ final class ShardLeader implements QueueState.Owner {
    */
   private static final long STORE_TIME_MS = 60_000;
 
+  /**
+   * After this long without a publish id, the keys are no longer worth carrying through the log.
+   */
+  private static final long PUBLISH_KEYS_MS = 24 * 3_600_000;
+
   private final ShardId id;
   private final ShardStore store;
   private final Lane lane;
@@ -85,6 +89,7 @@ final class ShardLeader implements QueueState.Owner {
 
   private ShardHealth health;
   private long tickOffset;
+  private long publishIdSeenMs;
   private boolean stopped;
 
   /**
@@ -109,6 +114,7 @@ final class ShardLeader implements QueueState.Owner {
     this.host = host;
     this.clock = clock;
     health = host.shardHealth();
+    publishIdSeenMs = clock.nowMs();
     committer = new BlockCommitter(log, clock, lane, store, onFailure);
     writer = committer.writer();
     cleaner = new ShardCleaner(log, lane, store, committer, this::seal, host, turn);
@@ -385,27 +391,44 @@ final class ShardLeader implements QueueState.Owner {
     publish.queues().forEach(this::find); // Opening a queue may write to the block.
     long location = writer.nextLocation();
     List<Block.Target> targets = new ArrayList<>(publish.queues().size());
-    boolean rejected = false;
-    for (long queueId : publish.queues()) {
-      QueueState queue = queues.get(queueId);
-      if (queue == null || queue.isClosed()) {
+    List<QueueState> takers = new ArrayList<>(publish.queues().size());
+    // A repeat is confirmed behind the block of its first attempt, and so only if that commits.
+    long[] keys =
+        message.publishId() == 0 ? null : PublishKeys.of(message.publishId(), publish.queues());
+    Set<Long> rejecting = Set.of();
+    for (int i = 0; i < publish.queues().size(); i++) {
+      QueueState queue = queues.get(publish.queues().get(i));
+      if (queue == null || queue.isClosed() || (keys != null && store.isPublished(keys[i]))) {
         continue;
       }
       boolean rejects = queue.rejects(message);
       if (!rejects || queue.forwardsRejected(message)) {
-        orphans.name(queueId);
-        targets.add(new Block.Target(queueId, queue.newEntry(message, location, nowMs)));
+        orphans.name(queue.id());
+        takers.add(queue);
+        targets.add(new Block.Target(queue.id(), queue.newEntry(message, location, nowMs)));
       }
-      rejected |= rejects;
+      if (rejects) {
+        rejecting = rejecting.isEmpty() ? new HashSet<>() : rejecting;
+        rejecting.add(queue.id());
+      }
     }
+    boolean rejected = !rejecting.isEmpty();
     if (!targets.isEmpty()) {
       writer.enqueue(targets, message);
       host.onStored(message.size() + 64 * targets.size());
+      if (keys != null) {
+        remember(keys, publish.queues(), rejecting);
+      }
     }
-    for (Block.Target target : targets) {
-      QueueState queue = requireNonNull(queues.get(target.queue()));
-      boolean rejects = rejected && queue.rejects(message);
-      queue.enqueue(store.add(target.queue(), target.entry()), rejects, nowMs);
+    // Share groups may name a queue twice. It accepts both copies or neither, before it advances.
+    for (int i = 0; i < takers.size(); i++) {
+      QueueState queue = takers.get(i);
+      queue.enqueue(
+          store.add(queue.id(), targets.get(i).entry()),
+          rejected && rejecting.contains(queue.id()),
+          nowMs);
+    }
+    for (QueueState queue : takers) {
       queue.advance(nowMs);
       touched.add(queue);
     }
@@ -413,6 +436,24 @@ final class ShardLeader implements QueueState.Owner {
     if (rejected) {
       session.lastRejected = number;
       session.send(new Event.Reply(number, Status.REJECTED, QueueStats.EMPTY));
+    }
+  }
+
+  /** Stores each key of a publish, unless one of its queues has not accepted the message. */
+  private void remember(long[] keys, List<Long> queueIds, Set<Long> rejecting) {
+    publishIdSeenMs = nowMs();
+    Set<Long> incomplete = new HashSet<>();
+    for (int i = 0; i < keys.length; i++) {
+      QueueState queue = queues.get(queueIds.get(i));
+      if (queue == null || queue.isClosed() || rejecting.contains(queue.id())) {
+        incomplete.add(keys[i]);
+      }
+    }
+    for (long key : keys) {
+      if (!store.isPublished(key) && !incomplete.contains(key)) {
+        store.published(key);
+        writer.published(key);
+      }
     }
   }
 
@@ -498,6 +539,10 @@ final class ShardLeader implements QueueState.Owner {
     timers.tick();
     ended.warnOfStalls();
     orphans.check();
+    if (store.hasPublishKeys() && nowMs() - publishIdSeenMs > PUBLISH_KEYS_MS) {
+      store.publishKeys();
+      writer.publishKeys();
+    }
     cleaner.tick(rolled);
     deadLetters.tick();
     sessions.values().forEach(this::wake);

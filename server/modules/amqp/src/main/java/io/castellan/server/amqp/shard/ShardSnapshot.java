@@ -15,9 +15,11 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link ShardStore} as it was between two blocks, and its stored format. It has no bodies, and
@@ -33,7 +35,7 @@ record ShardSnapshot(
    * Any other version is ignored, and the log replayed. Raise it also for a new kind of entry in
    * {@link Block}: a release that skips the kind writes snapshots that lack its effect.
    */
-  private static final int VERSION = 2;
+  private static final int VERSION = 3;
 
   private static final int PART_BYTES = 64 << 10;
 
@@ -47,6 +49,7 @@ record ShardSnapshot(
   private static final int NAME = 4;
   private static final int END = 5;
   private static final int QUEUE = 6;
+  private static final int PUBLISH_KEYS = 7;
 
   /** A message of the last queue. The lower bits are a mask of the fields that follow. */
   private static final int MESSAGE = 0x80;
@@ -74,6 +77,7 @@ record ShardSnapshot(
       List<Logged<Mark>> marks,
       Map<Long, Logged<QueueName>> names,
       Map<Long, Logged<QueueEnd>> ends,
+      @Nullable Logged<long[]> publishKeys,
       long timeMs) {}
 
   @Override
@@ -97,6 +101,11 @@ record ShardSnapshot(
     }
     for (var end : tables.ends.entrySet()) {
       end.getValue().value().write(out.entry(END, end.getKey(), end.getValue().offset()));
+    }
+    if (tables.publishKeys != null) {
+      long[] keys = tables.publishKeys.value();
+      Arrays.stream(keys)
+          .forEach(out.entry(PUBLISH_KEYS, tables.publishKeys.offset(), keys.length)::writeLong);
     }
     for (var queue : messages.entrySet()) {
       out.entry(QUEUE, queue.getKey());
@@ -179,6 +188,7 @@ record ShardSnapshot(
     private final long[] fields = new long[FIELDS];
     private ByteBuf in = Unpooled.EMPTY_BUFFER;
     private Backlog backlog = new Backlog();
+    private @Nullable Logged<long[]> publishKeys;
     private long startOffset;
     private long timeMs;
     private int lastEpoch;
@@ -203,7 +213,8 @@ record ShardSnapshot(
 
     /** Returns the store, once all parts have been read. */
     ShardStore finish() {
-      store.restore(startOffset, lastEpoch, new Tables(regions, marks, names, ends, timeMs));
+      store.restore(
+          startOffset, lastEpoch, new Tables(regions, marks, names, ends, publishKeys, timeMs));
       return store;
     }
 
@@ -233,6 +244,12 @@ record ShardSnapshot(
           long queue = next();
           long offset = next();
           ends.put(queue, new Logged<>(QueueEnd.read(in), offset));
+        }
+        case PUBLISH_KEYS -> {
+          long offset = next();
+          long[] keys = new long[(int) next()];
+          Arrays.setAll(keys, i -> in.readLong());
+          publishKeys = new Logged<>(keys, offset);
         }
         case QUEUE -> backlog = store.backlog(next());
         default -> throw new IOException("it has the unknown entry " + type);

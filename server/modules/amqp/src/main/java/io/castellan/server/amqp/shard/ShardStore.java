@@ -52,6 +52,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   private final TreeMap<Long, LogRegion> regions = new TreeMap<>();
   private LogRegion lastUsed;
   private LogRegion open;
+  private @Nullable PublishKeys publishKeys;
 
   /** The message that was added last, while a queue has it. Its queues are added in a row. */
   private long lastLocation = -1;
@@ -99,6 +100,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
             List.copyOf(marks.values()),
             new HashMap<>(names),
             new HashMap<>(ends),
+            publishKeys == null ? null : new Logged<>(publishKeys.toArray(), publishKeys.offset),
             timeMs());
     return new ShardSnapshot(startOffset, lastEpoch, tables, messages);
   }
@@ -121,6 +123,8 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     tables.marks().forEach(mark -> marks.put(mark.value.session(), mark));
     names.putAll(tables.names());
     ends.putAll(tables.ends());
+    Logged<long[]> keys = tables.publishKeys();
+    publishKeys = keys == null ? null : new PublishKeys(keys.offset, keys.value);
     messageCount = backlogs.values().stream().mapToLong(Backlog::count).sum();
     commit(endOffset());
   }
@@ -402,6 +406,32 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
   }
 
   @Override
+  public void published(long key) {
+    PublishKeys keys = publishKeys;
+    if (keys == null) {
+      publishKeys(key);
+    } else {
+      long dropped = keys.add(key);
+      undo(() -> keys.undoAdd(dropped));
+    }
+  }
+
+  @Override
+  public void publishKeys(long... keys) {
+    PublishKeys before = publishKeys;
+    undo(() -> publishKeys = before);
+    publishKeys = keys.length == 0 ? null : new PublishKeys(endOffset(), keys);
+  }
+
+  boolean isPublished(long key) {
+    return publishKeys != null && publishKeys.contains(key);
+  }
+
+  boolean hasPublishKeys() {
+    return publishKeys != null;
+  }
+
+  @Override
   public void named(long queue, QueueName name) {
     set(names, queue, new Logged<>(name, endOffset()));
   }
@@ -484,8 +514,15 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
     return before;
   }
 
-  /** Writes the marks, names and ends again that only blocks before an offset have. */
+  /**
+   * Writes the marks, publish keys, names and ends again that only blocks before an offset have.
+   */
   void carryOver(long offset, Block.Writer writer) {
+    if (publishKeys != null && publishKeys.offset < offset) {
+      long[] keys = publishKeys.toArray();
+      writer.publishKeys(keys);
+      publishKeys(keys);
+    }
     for (long session : loggedBefore(marks, offset)) {
       writer.mark(mark(session));
       mark(mark(session));
@@ -590,6 +627,7 @@ final class ShardStore implements Block.Visitor, AutoCloseable {
         otherBytes
             + (long) NAME_BYTES * (names.size() + ends.size())
             + regions.values().stream().mapToLong(LogRegion::heapBytes).sum()
+            + (publishKeys == null ? 0 : publishKeys.heapBytes())
             + backlogBytes);
   }
 

@@ -18,6 +18,7 @@ import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
+import io.castellan.server.amqp.message.Origin;
 import io.castellan.server.amqp.peer.Link;
 import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.queue.Event;
@@ -61,6 +62,10 @@ class ShardSimulationTest {
   private static final ShardId SHARD = ShardId.replicated("log", 0);
   private static final int STEPS = 1500;
   private static final int MIB = 1 << 20;
+  private static final FieldTable ONE_MESSAGE =
+      FieldTable.EMPTY
+          .with("x-max-length", FieldValue.of(1))
+          .with("x-overflow", FieldValue.of("reject-publish"));
 
   /** A queue without consumers, whose messages only the cleaner moves. */
   private static final long PARKED = 5;
@@ -311,6 +316,63 @@ class ShardSimulationTest {
     assertEquals(List.of(new Copy(6, 1), new Copy(6, 2), new Copy(6, 3)), List.copyOf(world.dead));
   }
 
+  @Test
+  void aRepeatReachesOnlyTheQueuesThatLackItAlsoAfterCleaning() {
+    World world = new World(0);
+    world.declare(6, QueueType.CLASSIC, ONE_MESSAGE);
+    world.publish(1, 100, 6);
+    world.apply(withId(1000, PARKED, 6));
+    world.apply(new Op.Purge(6));
+    world.publish(3, MIB, PARKED);
+    world.apply(new Op.Purge(PARKED));
+    assertTrue(world.log.bytes() < MIB);
+    world.restart();
+    world.apply(withId(1000, PARKED, 6, 6));
+    world.apply(withId(1000, 6, PARKED, 6));
+    assertEquals(0, world.stats(PARKED).ready());
+    assertEquals(2, world.stats(6).ready());
+    assertEquals(1, world.sessions.get(0).rejected.size());
+
+    world.nowMs += 25 * 3_600_000;
+    world.pass(2000);
+    world.apply(withId(1000, PARKED));
+    assertEquals(1, world.stats(PARKED).ready());
+  }
+
+  @Test
+  void aWideFanOutIsRememberedOnceAllItsQueuesHaveAcceptedIt() {
+    World world = new World(0);
+    long[] all = LongStream.rangeClosed(10, 10 + PublishKeys.MAX_PER_PUBLISH).toArray();
+    Arrays.stream(all)
+        .forEach(
+            id -> world.declare(id, QueueType.CLASSIC, id == 10 ? ONE_MESSAGE : FieldTable.EMPTY));
+    world.publish(1, 100, 10);
+    world.apply(withId(1000, all));
+    world.apply(new Op.Purge(10));
+    world.apply(withId(1000, all));
+    world.apply(withId(1000, all));
+    assertEquals(1, world.stats(10).ready());
+    assertEquals(2, world.stats(11).ready());
+  }
+
+  private static Op withId(int number, long... queues) {
+    Origin origin = new Origin("", new byte[0], number);
+    return new Op.Publish(
+        Arrays.stream(queues).boxed().toList(),
+        new Message(
+            "",
+            "",
+            List.of(),
+            new byte[2],
+            body(number, 8),
+            true,
+            0,
+            Message.NO_TTL,
+            false,
+            false,
+            origin));
+  }
+
   /** Returns a body that begins with bytes which occur nowhere else in a log. */
   private static byte[] body(int number, int size) {
     return ByteBuffer.allocate(size).putInt(number).putInt(0x5eedb0d1).array();
@@ -343,6 +405,7 @@ class ShardSimulationTest {
     final Set<Integer> damaged = new HashSet<>();
     final List<Runnable> stalled = new ArrayList<>();
     final Map<Copy, Long> ids = new HashMap<>();
+    final List<Op> repeatable = new ArrayList<>();
     long nowMs = 1000;
     int lastNumber;
     long stalledQueue;
@@ -729,6 +792,16 @@ class ShardSimulationTest {
 
     void publish() {
       Random random = world.random;
+      int choice = random.nextInt(6);
+      if (choice == 0) {
+        Op first = withId(++world.lastNumber, random.longs(2, 1, 5).distinct().toArray());
+        world.repeatable.add(first);
+        send(first);
+      } else if (choice == 1 && !world.repeatable.isEmpty()) {
+        // A client that has lost its node publishes again through another, at once or much later.
+        int count = world.repeatable.size();
+        send(world.repeatable.get(random.nextBoolean() ? count - 1 : random.nextInt(count)));
+      }
       publish(
           random.nextInt(12) == 0 ? 70_000 : 8, random.longs(2, 1, 5).distinct().boxed().toList());
     }
@@ -854,10 +927,9 @@ class ShardSimulationTest {
               ? deliver.to()
               : ((Op.Get) requireNonNull(pending.get(-deliver.to()))).queue();
       Copy copy = new Copy(queue, ByteBuffer.wrap(deliver.message().body()).getInt());
-      assertEquals(
-          world.ids.computeIfAbsent(copy, first -> deliver.id()),
-          deliver.id(),
-          copy + " is in its queue twice");
+      long firstId = world.ids.computeIfAbsent(copy, first -> deliver.id());
+      assertEquals(firstId, deliver.id(), copy + " is in its queue twice");
+      assertEquals(0, deliver.message().publishId());
       assertTrue(
           world.seen.add(copy) || deliver.redelivered(), copy + " is not marked as redelivered");
       held.add(new Held(copy, deliver.id(), Math.max(0, deliver.to())));

@@ -60,6 +60,32 @@ class ShardSnapshotTest {
   }
 
   @Test
+  void theLatestPublishKeysOutlastRollbacksAndSnapshots() throws IOException {
+    Random random = new Random(0);
+    ShardStore store = new ShardStore(0, account());
+    List<Long> committed = new ArrayList<>();
+    while (committed.size() < 2 * PublishKeys.CAPACITY) {
+      List<Long> keys = random.longs(random.nextInt(12_000)).boxed().toList();
+      keys.forEach(store::published);
+      Block.Writer writer = new Block.Writer(store.endOffset());
+      store.carryOver(random.nextInt(2) * store.endOffset(), writer);
+      store.onBlock(writer.seal(), 0);
+      if (random.nextInt(3) == 0) {
+        assertTrue(store.rollBack());
+        assertTrue(keys.stream().noneMatch(store::isPublished));
+      } else {
+        store.commit(store.endOffset());
+        committed.addAll(keys);
+      }
+      store = random.nextBoolean() ? store : decode(encode(store.snapshot()), 0);
+      for (int i = 0; i < committed.size(); i++) {
+        assertEquals(
+            i >= committed.size() - PublishKeys.CAPACITY, store.isPublished(committed.get(i)));
+      }
+    }
+  }
+
+  @Test
   void itsSizeFollowsTheMessagesThatAreLeft() throws IOException {
     ShardStore store = new ShardStore(0, account());
     for (int id = 0; id < 100_000; id++) {
@@ -83,11 +109,12 @@ class ShardSnapshotTest {
     store.named(7, new Block.QueueName("v", "q"));
     store.ended(8, new QueueEnd(4, "v", "r", "x", null, true));
     store.time(6);
+    store.published(10);
     byte[] part = encode(store.snapshot()).get(0);
     assertEquals(6, decode(List.of(part), 5).timeMs());
     CRC32 crc = new CRC32();
     crc.update(part);
-    assertEquals(3290394151L, crc.getValue());
+    assertEquals(1829141608L, crc.getValue());
     part[1] = 100;
     assertThrows(IOException.class, () -> decode(List.of(part), 5));
   }
@@ -137,7 +164,14 @@ class ShardSnapshotTest {
     List<Object> all = new ArrayList<>(messages(store));
     all.add(store.endOffset() + " " + store.lastEpoch() + " " + store.liveBytes());
     for (long id = -MAX_ID; id <= MAX_ID; id++) {
-      all.add(store.mark(id) + " " + store.name(id) + " " + store.end(id));
+      all.add(
+          store.mark(id)
+              + " "
+              + store.name(id)
+              + " "
+              + store.end(id)
+              + " "
+              + store.isPublished(id));
     }
     return all;
   }
@@ -164,6 +198,10 @@ class ShardSnapshotTest {
           seal();
         } else if (choice < 95) {
           publish();
+        } else if (choice < 100) {
+          long key = 1L + random.nextInt(MAX_ID);
+          store.published(key);
+          writer.published(key);
         } else if (choice < 180) {
           changeMessage();
         } else if (choice < 190) {

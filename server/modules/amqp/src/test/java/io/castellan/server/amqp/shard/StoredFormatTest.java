@@ -3,12 +3,14 @@ package io.castellan.server.amqp.shard;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Binding;
+import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Limit;
 import io.castellan.server.amqp.definition.Definition.Member;
@@ -22,7 +24,9 @@ import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.message.Origin;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.amqp.wire.RecordCodec;
@@ -63,7 +67,8 @@ class StoredFormatTest {
             new Limit("v", "u", "n", 5),
             new Member(1, "n", 2, FormatLevel.BASE, 0),
             new TopicLink(7, "t", "id", true, "u", "7f000001", List.of(3L), false));
-    assertEquals(Definition.class.getPermittedSubclasses().length, all.size());
+    assertEquals(
+        Definition.class.getPermittedSubclasses().length, all.size() + 1); // See clientState.
     RecordCodec<Definition> values = new RecordCodec<>(Definition.class);
     ByteBuf out = Unpooled.buffer();
     for (Definition definition : all) {
@@ -89,6 +94,35 @@ class StoredFormatTest {
     writer.begin();
     store.replay(writer.seal(), 2);
     assertEquals(0, store.timeMs());
+  }
+
+  @Test
+  void clientState() {
+    byte[] stored =
+        new RecordCodec<>(Definition.class)
+            .toBytes(new ClientState("v", "t", "n", 2, new byte[] {3}));
+    assertEquals(
+        "0000000b436c69656e7453746174650500000001760000000174000000016e00000000000000020000000103",
+        ByteBufUtil.hexDump(stored));
+  }
+
+  @Test
+  void originAndALongKeyFollowWhatOlderReleasesRead() {
+    String key = "k".repeat(300);
+    Origin origin = new Origin("topic", new byte[] {1}, 7);
+    Message message =
+        new Message(
+            "x", key, List.of(), new byte[2], new byte[1], true, 0, 5, false, false, origin);
+    ByteBuf out = Unpooled.buffer();
+    message.write(out);
+    Message read = Message.read(out.duplicate());
+    assertEquals(key, read.routingKey());
+    assertEquals("topic", requireNonNull(read.origin()).topic());
+    assertEquals(message.shortKey(), Message.read(out.setByte(0, 1)).routingKey());
+
+    Message dead = DeathReason.EXPIRED.deadLetter(message, "q", "dlx", null, 0);
+    assertEquals(0, requireNonNull(dead.origin()).publishId());
+    assertNull(DeathReason.EXPIRED.deadLetter(message, "q", "dlx", "other", 0).origin());
   }
 
   @Test
