@@ -11,8 +11,8 @@ import io.castellan.server.amqp.relay.QueueClient;
 import io.castellan.server.amqp.relay.Relay;
 import io.castellan.server.amqp.routing.ExchangeRouter;
 import io.netty.channel.EventLoop;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The broker as one event loop uses it. Everything here is called and completes on that loop. */
@@ -97,11 +97,17 @@ public final class BrokerWorker {
   public void enqueue(List<Queue> queues, Message message, Confirm confirm) {
     if (queues.size() == 1) {
       queues(queues.get(0)).publish(queues, message, confirm);
-    } else {
-      queues.stream()
-          .collect(Collectors.groupingBy(this::queues))
-          .forEach((client, own) -> client.publish(own, message, confirm));
+      return;
     }
+    List<Queue> sharded = new ArrayList<>(queues.size());
+    for (Queue queue : queues) {
+      if (queue.type() == QueueType.STREAM) {
+        queues(queue).publish(List.of(queue), message, confirm);
+      } else {
+        sharded.add(queue);
+      }
+    }
+    relay.publish(sharded, message, confirm);
   }
 
   DeadLetterRouter deadLetters() {

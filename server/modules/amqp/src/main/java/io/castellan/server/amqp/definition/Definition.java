@@ -247,6 +247,7 @@ public sealed interface Definition {
 
     /**
      * Of the bindings with one routing key and one value of this argument, each message takes one.
+     * It applies to the queues of direct and topic exchanges.
      */
     public static final String SHARE_GROUP = "x-share-group";
 

@@ -14,6 +14,7 @@ import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.message.Message;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,10 @@ public final class ExchangeRouter {
   public static final class Table {
     private final Exchange exchange;
     private final BindingMatcher matcher;
+
+    /** By the one binding that stands for each group in the matcher. */
+    private final Map<Binding, SharedBindings> groups = new ConcurrentHashMap<>();
+
     private final LongAdder publishedIn = new LongAdder();
     private final LongAdder publishedOut = new LongAdder();
     private volatile @Nullable String alternate;
@@ -56,6 +61,9 @@ public final class ExchangeRouter {
     }
   }
 
+  /** The most copies that share groups give one queue. A shard's block has ids for so many more. */
+  private static final int MAX_COPIES = 1024;
+
   private final Definitions definitions;
   private final Map<String, Map<String, Table>> tables = new ConcurrentHashMap<>();
 
@@ -75,22 +83,55 @@ public final class ExchangeRouter {
           (vhost, map) -> map.remove(exchange.name()) != null && map.isEmpty() ? null : map);
     } else if (old instanceof Binding binding) {
       Stream.ofNullable(table(binding.vhost(), binding.source()))
-          .forEach(table -> table.matcher.remove(binding));
+          .forEach(table -> unbind(table, binding));
     }
     if (now instanceof Exchange exchange) {
       // The table is filled before it is published, or a message could find it without its routes.
       Table table = new Table(exchange);
       findAlternate(table);
-      definitions.bindingsFrom(exchange.key()).forEach(table.matcher::add);
+      definitions.bindingsFrom(exchange.key()).forEach(binding -> bind(table, binding));
       tables
           .computeIfAbsent(exchange.vhost(), vhost -> new ConcurrentHashMap<>())
           .put(exchange.name(), table);
     } else if (now instanceof Binding binding) {
       Stream.ofNullable(table(binding.vhost(), binding.source()))
-          .forEach(table -> table.matcher.add(binding));
+          .forEach(table -> bind(table, binding));
     } else if ((now == null ? old : now) instanceof Policy policy) {
       tables.getOrDefault(policy.vhost(), Map.of()).values().forEach(this::findAlternate);
     }
+  }
+
+  private void bind(Table table, Binding binding) {
+    Binding group = groupOf(table, binding);
+    if (group != null) {
+      table
+          .groups
+          .computeIfAbsent(group, first -> new SharedBindings(definitions, binding.vhost()))
+          .add(binding);
+    }
+    table.matcher.add(group == null ? binding : group);
+  }
+
+  private static void unbind(Table table, Binding binding) {
+    Binding group = groupOf(table, binding);
+    if (group == null) {
+      table.matcher.remove(binding);
+    } else if (table.groups.computeIfPresent(
+            group, (same, members) -> members.remove(binding) ? null : members)
+        == null) {
+      table.matcher.remove(group);
+    }
+  }
+
+  /** Returns what stands for a binding's share group, or null. It has no destination. */
+  private static @Nullable Binding groupOf(Table table, Binding binding) {
+    FieldValue name = binding.arguments().get(Binding.SHARE_GROUP);
+    if (name == null || !binding.toQueue() || table.matcher instanceof BindingMatcher.Scanning) {
+      return null;
+    }
+    FieldTable arguments = FieldTable.EMPTY.with(Binding.SHARE_GROUP, name);
+    return new Binding(
+        binding.vhost(), binding.source(), "", true, binding.routingKey(), arguments);
   }
 
   private void findAlternate(Table table) {
@@ -103,14 +144,15 @@ public final class ExchangeRouter {
   }
 
   /**
-   * Returns the queues for a message, each once. A message that must wait in a delayed-message
-   * exchange gets that exchange's hidden queue.
+   * Returns the queues for a message, each once, and once more for each share group that chooses
+   * it. A message that must wait in a delayed-message exchange gets that exchange's hidden queue.
    */
   public List<Queue> route(Table first, Message message) {
     String vhost = first.exchange.vhost();
     List<Queue> queues = new ArrayList<>(1);
     List<Table> visits = new ArrayList<>(List.of(first));
     Set<Table> visited = null;
+    List<SharedBindings> groups = null;
     Collection<Binding> matches =
         message.otherKeys().isEmpty() ? new ArrayList<>() : new HashSet<>();
     for (int i = 0; i < visits.size(); i++) {
@@ -137,7 +179,13 @@ public final class ExchangeRouter {
       }
       for (Binding binding : matches) {
         Table next = binding.toQueue() ? null : table(vhost, binding.destination());
-        if (binding.toQueue()) {
+        if (binding.toQueue() && binding.destination().isEmpty()) {
+          SharedBindings group = table.groups.get(binding);
+          if (group != null) {
+            groups = groups == null ? new ArrayList<>(1) : groups;
+            groups.add(group);
+          }
+        } else if (binding.toQueue()) {
           addQueue(queues, vhost, binding.destination());
         } else if (next != null) {
           // Bindings and alternate exchanges may form a cycle, so each exchange is visited once.
@@ -149,12 +197,26 @@ public final class ExchangeRouter {
       }
     }
     if (queues.size() > 1) {
-      Set<Long> ids = new HashSet<>();
-      queues.removeIf(queue -> !ids.add(queue.id()));
+      Set<String> names = new HashSet<>(2 * queues.size());
+      queues.removeIf(queue -> !names.add(queue.name()));
+    }
+    if (groups != null) {
+      addChosen(queues, groups, message);
     }
     first.publishedIn.increment();
     first.publishedOut.add(queues.size());
     return queues;
+  }
+
+  private static void addChosen(List<Queue> queues, List<SharedBindings> groups, Message message) {
+    Map<String, Integer> copies = groups.size() > MAX_COPIES ? new HashMap<>() : null;
+    for (SharedBindings group : groups) {
+      Queue queue = group.choose(message.publishId());
+      if (queue != null
+          && (copies == null || copies.merge(queue.name(), 1, Integer::sum) <= MAX_COPIES)) {
+        queues.add(queue);
+      }
+    }
   }
 
   private void addQueue(List<Queue> queues, String vhost, String name) {

@@ -2,8 +2,10 @@ package io.castellan.server.amqp.routing;
 
 import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.message.Message;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,6 +24,10 @@ final class TopicMatcher implements BindingMatcher {
     Node(String word) {
       repeats = word.equals("#");
     }
+
+    boolean isEmpty() {
+      return bindings.isEmpty() && children.isEmpty();
+    }
   }
 
   private final Node root = new Node("");
@@ -37,38 +43,53 @@ final class TopicMatcher implements BindingMatcher {
 
   @Override
   public void remove(Binding binding) {
-    remove(root, words(binding.routingKey()), 0, binding);
-  }
-
-  /** Returns the node, or null if nothing is left in it. */
-  private static @Nullable Node remove(Node node, String[] words, int depth, Binding binding) {
-    if (depth == words.length) {
-      node.bindings.remove(binding);
-    } else {
-      node.children.computeIfPresent(
-          words[depth], (word, child) -> remove(child, words, depth + 1, binding));
+    // A loop, because an MQTT filter can have more levels than the stack.
+    String[] words = words(binding.routingKey());
+    List<Node> path = new ArrayList<>(List.of(root));
+    for (String word : words) {
+      Node child = path.get(path.size() - 1).children.get(word);
+      if (child == null) {
+        return;
+      }
+      path.add(child);
     }
-    return node.bindings.isEmpty() && node.children.isEmpty() ? null : node;
+    path.get(words.length).bindings.remove(binding);
+    for (int depth = words.length; depth > 0 && path.get(depth).isEmpty(); depth--) {
+      path.get(depth - 1).children.remove(words[depth - 1]);
+    }
   }
 
   @Override
   public void match(String key, Message message, Collection<Binding> matches) {
-    Set<Node> reached = new HashSet<>();
-    enter(root, reached);
-    for (String word : words(key)) {
-      Set<Node> next = new HashSet<>();
-      for (Node node : reached) {
-        enter(node.repeats ? node : null, next);
-        enter(node.children.get(word), next);
-        enter(node.children.get("*"), next);
+    // A node for # stays reached, and any other has one way in. So only the former need a set.
+    Set<Node> repeating = new HashSet<>();
+    List<Node> reached = new ArrayList<>();
+    List<Node> next = new ArrayList<>();
+    enter(root, reached, repeating);
+    for (int start = key.isEmpty() ? 1 : 0; start <= key.length() && !reached.isEmpty(); ) {
+      int dot = key.indexOf('.', start);
+      String word = key.substring(start, dot < 0 ? key.length() : dot);
+      start += word.length() + 1;
+      boolean plain = !word.equals("*") && !word.equals("#");
+      for (int i = 0; i < reached.size(); i++) {
+        Node node = reached.get(i);
+        if (node.repeats) {
+          next.add(node);
+        }
+        enter(plain ? node.children.get(word) : null, next, repeating);
+        enter(node.children.get("*"), next, repeating);
       }
+      List<Node> spare = reached;
       reached = next;
+      next = spare;
+      next.clear();
     }
     reached.forEach(node -> node.bindings.forEach(matches::add));
   }
 
-  private static void enter(@Nullable Node node, Set<Node> reached) {
-    while (node != null && reached.add(node)) {
+  private static void enter(@Nullable Node node, List<Node> reached, Set<Node> repeating) {
+    while (node != null && (!node.repeats || repeating.add(node))) {
+      reached.add(node);
       node = node.children.get("#");
     }
   }

@@ -16,9 +16,16 @@ import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.message.Origin;
+import io.castellan.testing.Seeds;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -80,6 +87,108 @@ class ExchangeRouterTest {
     assertEquals(List.of("q"), route("t", "a.".repeat(120) + "b"));
     router.onChange(definitions.remove(binding.key()), null);
     assertEquals(List.of(), route("t", "a.".repeat(120) + "b"));
+  }
+
+  @Test
+  void keyMayHaveMoreWordsThanTheStackHasFrames() {
+    exchange("t", "topic");
+    String key = ".".repeat(60_000);
+    Binding binding = bind("t", "q", key);
+    assertEquals(List.of("q"), route("t", key));
+    remove(binding);
+    assertEquals(List.of(), route("t", key));
+  }
+
+  private void remove(Definition definition) {
+    router.onChange(definitions.remove(definition.key()), null);
+  }
+
+  private static Binding shared(String queue, String key, int group) {
+    FieldTable arguments =
+        group == 0
+            ? FieldTable.EMPTY
+            : FieldTable.EMPTY.with(Binding.SHARE_GROUP, FieldValue.of("g" + group));
+    return new Binding("/", "t", queue, true, key, arguments);
+  }
+
+  /** Invariant: plain bindings give a queue one copy, and each group divides its own evenly. */
+  @Test
+  void randomBindingsRouteAsTheModelSays() {
+    exchange("t", "topic");
+    IntStream.range(0, 3).forEach(i -> remove(bind("t", "q" + i, "")));
+    Random random = new Random(0);
+    List<Binding> bound = new ArrayList<>();
+    for (int step = 0; step < 100 * Seeds.count(10); step++) {
+      Binding changed =
+          bound.size() > 30
+              ? bound.get(random.nextInt(30))
+              : shared("q" + random.nextInt(3), randomKey(random), random.nextInt(3));
+      if (bound.remove(changed)) {
+        remove(changed);
+      } else {
+        bound.add(changed);
+        add(changed);
+        router.onChange(null, changed); // As when its exchange arrives in the same update.
+      }
+      String key = randomKey(random);
+      Map<String, Set<String>> groups = new HashMap<>();
+      for (Binding binding : bound) {
+        String regex =
+            path(binding.routingKey()).replace("/*", "/[^/]+").replace("/#", "(/[^/]+)*");
+        if (path(key).matches(regex)) {
+          String group =
+              binding.arguments().isEmpty()
+                  ? binding.destination()
+                  : binding.arguments() + binding.routingKey();
+          groups.computeIfAbsent(group, first -> new HashSet<>()).add(binding.destination());
+        }
+      }
+      List<String> expected = new ArrayList<>();
+      groups
+          .values()
+          .forEach(group -> Collections.nCopies(6 / group.size(), group).forEach(expected::addAll));
+      expected.sort(null);
+      assertEquals(
+          expected,
+          Stream.generate(() -> route("t", key)).limit(6).flatMap(List::stream).sorted().toList(),
+          "step " + step);
+    }
+  }
+
+  private static String randomKey(Random random) {
+    return String.join(
+        ".",
+        random.ints(random.nextInt(5), 0, 4).mapToObj(List.of("a", "b", "*", "#")::get).toList());
+  }
+
+  private static String path(String key) {
+    return key.isEmpty() ? "" : "/" + key.replace('.', '/');
+  }
+
+  @Test
+  void publishIdChoosesTheSameMemberOnEveryNodeAndAfterOthersHaveLeft() {
+    exchange("t", "topic");
+    for (String queue : List.of("c", "a", "b")) {
+      remove(bind("t", queue, ""));
+      add(shared(queue, "#", 1));
+    }
+    ExchangeRouter other = new ExchangeRouter(definitions);
+    other.onChange(null, definitions.exchange("/", "t"));
+    List<String> chosen = IntStream.rangeClosed(1, 900).mapToObj(id -> choose(router, id)).toList();
+    assertEquals(300, Collections.frequency(chosen, "a"), 50);
+    definitions.remove(Queue.key("/", "b"));
+    for (int id = 900; id > 0; id--) {
+      assertTrue(List.of("b", choose(other, id)).contains(chosen.get(id - 1)));
+    }
+    assertEquals(List.of("a", "c", "a"), Stream.generate(() -> choose(other, 0)).limit(3).toList());
+  }
+
+  private static String choose(ExchangeRouter node, long id) {
+    byte[] none = {};
+    Message message =
+        new Message(
+            "t", "k", List.of(), none, none, true, 0, 0, false, false, new Origin("k", none, id));
+    return node.route(requireNonNull(node.table("/", "t")), message).get(0).name();
   }
 
   @Test
