@@ -3,6 +3,7 @@ package io.castellan.server.amqp.definition;
 import io.castellan.server.regex.Backtracking;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -35,8 +36,25 @@ public final class NamePattern {
       CACHE.clear();
     }
     try {
-      return Backtracking.match(
-          CACHE.computeIfAbsent(regex, PcreDialect::compile), name, MAX_STEPS, Matcher::find);
+      return find(CACHE.computeIfAbsent(regex, PcreDialect::compile), name);
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  /** Like {@link #matches}, for an expression that only the caller uses. It bypasses the cache. */
+  public static Predicate<String> compile(String regex) {
+    try {
+      Pattern pattern = PcreDialect.compile(regex);
+      return name -> find(pattern, name);
+    } catch (IllegalArgumentException e) {
+      return name -> false;
+    }
+  }
+
+  private static boolean find(Pattern pattern, String name) {
+    try {
+      return Backtracking.match(pattern, name, MAX_STEPS, Matcher::find);
     } catch (IllegalArgumentException e) {
       return false;
     }
