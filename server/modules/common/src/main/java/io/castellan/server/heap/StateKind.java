@@ -22,6 +22,8 @@ public enum StateKind {
   SESSIONS,
   /** AMQP's queues, and its other definitions. */
   QUEUES,
+  /** MQTT's sessions, retained messages and QoS 2 state. */
+  CLIENT_STATE,
   /** The index of queued AMQP messages, and the messages that are not in a log. */
   MESSAGES,
   /** The schema registry's subjects and schemas. */

@@ -157,6 +157,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
             members,
             control,
             budget,
+            alarms.memoryLimit(),
             new SnapshotPolicy(alarms::diskFree));
     membership = new ClusterMembership(self, cluster, peers, catalog, members, control);
     directReplies = new DirectReplies(cluster, peers, memory);

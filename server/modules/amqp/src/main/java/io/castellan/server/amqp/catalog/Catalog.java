@@ -10,7 +10,9 @@ import io.castellan.server.amqp.definition.ChangeRules.Added;
 import io.castellan.server.amqp.definition.ChangeRules.Edit;
 import io.castellan.server.amqp.definition.ChangeRules.Removed;
 import io.castellan.server.amqp.definition.Definition;
+import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.peer.Link;
 import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.wire.FormatLevel;
@@ -20,8 +22,10 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import io.castellan.server.logs.LogCluster;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -54,6 +58,14 @@ public final class Catalog {
 
   private static final long RETRY_MS = 25;
 
+  /** However many changes wait for a writer, about this many are retried each millisecond. */
+  private static final int RETRIES_PER_MS = 16;
+
+  /** Changes of this size take turns in a window, so that logins do not wait behind all of them. */
+  private static final int LARGE_BYTES = 8 << 10;
+
+  private static final int WINDOW_BYTES = 1 << 20;
+
   /**
    * The heap that a definition takes besides its text: in the copy, the writer's, and the tables.
    */
@@ -65,6 +77,14 @@ public final class Catalog {
   private final PeerLinks peers;
   private final Lane lane;
   private final StateBudget.Account account;
+  private final StateBudget.Account clientAccount;
+  private final ClientStateLimits limits;
+  private final UpdateParts parts = new UpdateParts();
+  private final MemoryPool window = new MemoryPool(WINDOW_BYTES);
+
+  /** By fence, the last change that waits for the window. No later one overtakes it. */
+  private final Map<Definition.Key, MemoryPool.Lease> waiting = new HashMap<>();
+
   private final CatalogWriter writer;
   private final Definitions definitions;
   private final List<Listener> listeners = new CopyOnWriteArrayList<>();
@@ -73,6 +93,7 @@ public final class Catalog {
   private @Nullable ScheduledTaskHandle retry;
   private volatile Definition.@Nullable Member joined;
   private boolean restating;
+  private int unfinished;
 
   /** The unlogged period of which the copy has definitions. */
   private long period = CatalogMark.NONE;
@@ -86,16 +107,19 @@ public final class Catalog {
       MemberTracker members,
       Lane lane,
       StateBudget.Scope budget,
+      long memoryAlarmBytes,
       SnapshotPolicy policy) {
     this.definitions = definitions;
     this.cluster = cluster;
     this.peers = peers;
     this.lane = lane;
     this.account = budget.open(StateKind.QUEUES);
-    this.writer = new CatalogWriter(cluster, peers, members, lane, policy, this::follow);
+    this.clientAccount = budget.open(StateKind.CLIENT_STATE);
+    this.limits = new ClientStateLimits(budget.budget(), memoryAlarmBytes);
+    this.writer = new CatalogWriter(cluster, peers, members, lane, policy, limits, this::follow);
     peers.serve(
         CatalogWriter.UPDATE,
-        (link, update) -> CompletableFuture.supplyAsync(() -> apply(update), lane));
+        (link, update) -> CompletableFuture.supplyAsync(() -> receive(link, update), lane));
     peers.serve(
         PeriodRecall.RECALL,
         (link, wanted) -> CompletableFuture.supplyAsync(() -> recall(wanted), lane));
@@ -119,6 +143,7 @@ public final class Catalog {
     writer.checkRole();
     follow();
     restateMember();
+    parts.forgetClosedLinks();
   }
 
   /**
@@ -192,8 +217,46 @@ public final class Catalog {
     }
     CompletableFuture<Boolean> result = new CompletableFuture<>();
     long deadlineMs = lane.clock().monotonicMs() + TIMEOUT_MS;
-    lane.execute(() -> attempt(change, deadlineMs, result));
+    lane.execute(() -> begin(change, deadlineMs, result));
     return result;
+  }
+
+  private void begin(Change change, long deadlineMs, CompletableFuture<Boolean> result) {
+    // The caller may complete its own future, on any thread. This one completes on the lane.
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    unfinished++;
+    done.whenComplete(
+        (changed, failure) -> {
+          unfinished--;
+          if (failure == null) {
+            result.complete(changed);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        });
+    if (change instanceof Change.Fenced fenced) {
+      long bytes = 0;
+      for (ClientState state : fenced.stored()) {
+        bytes += state.value().length + state.name().length();
+      }
+      if (bytes >= LARGE_BYTES || waiting.containsKey(fenced.fence())) {
+        MemoryPool.Lease lease = window.lease(bytes);
+        waiting.put(fenced.fence(), lease);
+        done.whenComplete((changed, failure) -> lease.close());
+        lease.then(
+            lane,
+            () -> {
+              waiting.remove(fenced.fence(), lease);
+              attempt(change, deadlineMs, done);
+            });
+        return;
+      }
+    }
+    attempt(change, deadlineMs, done);
+  }
+
+  private long retryMs() {
+    return RETRY_MS + unfinished / RETRIES_PER_MS;
   }
 
   /** Every change is idempotent, so one whose response was lost can be sent again. */
@@ -207,7 +270,13 @@ public final class Catalog {
               "the definitions cannot be changed: too few nodes are running, or a disk is full"));
       return;
     }
-    Runnable again = () -> lane.schedule(RETRY_MS, () -> attempt(change, deadlineMs, result));
+    try {
+      limits.check(definitions, change);
+    } catch (AmqpException refusal) {
+      result.completeExceptionally(refusal);
+      return;
+    }
+    Runnable again = () -> lane.schedule(retryMs(), () -> attempt(change, deadlineMs, result));
     if (link == null) {
       again.run();
       return;
@@ -237,7 +306,7 @@ public final class Catalog {
       then.run();
     } else {
       follow();
-      lane.schedule(RETRY_MS, () -> awaitRevision(revision, deadlineMs, then));
+      lane.schedule(retryMs(), () -> awaitRevision(revision, deadlineMs, then));
     }
   }
 
@@ -254,9 +323,18 @@ public final class Catalog {
         candidates.filter(definition -> definitions.exclusiveQueueOf(definition) != null).toList());
   }
 
+  private boolean receive(Link link, Update update) {
+    if (!update.complete()) {
+      return apply(update, update.edits());
+    }
+    // This node's own writer keeps its values in any case, so the copy shares those.
+    boolean local = link.equals(peers.link(cluster.brokerId()));
+    List<Edit> edits = parts.add(link, update, local ? null : definitions);
+    return edits != null && (update.more() || apply(update, edits));
+  }
+
   /** Returns false if earlier edits are missing, which makes the writer send everything. */
-  private boolean apply(Update update) {
-    List<Edit> edits = update.edits();
+  private boolean apply(Update update, List<Edit> edits) {
     long have = definitions.revision();
     if (update.period() != CatalogMark.NONE && update.period() <= recalledPeriod) {
       // Invariant: once a new writer has recalled a period, the old one confirms nothing in it.
@@ -281,9 +359,14 @@ public final class Catalog {
       Definition now = edit instanceof Added added ? added.definition() : null;
       Definition old = now != null ? definitions.put(now) : definitions.remove(edit.key());
       if (!Objects.equals(old, now)) {
-        account.add(heapBytes(now) - heapBytes(old));
+        boolean isClientState = (now == null ? old : now) instanceof ClientState;
+        (isClientState ? clientAccount : account).add(heapBytes(now) - heapBytes(old));
         notices.add(() -> listeners.forEach(listener -> listener.onChange(old, now)));
-        if (update.complete()) {
+        boolean sameQueue =
+            old instanceof Definition.Queue before
+                && now instanceof Definition.Queue after
+                && before.id() == after.id();
+        if (update.complete() && !sameQueue) {
           Optional.ofNullable(old)
               .map(definitions::exclusiveQueueOf)
               .ifPresent(queue -> owners.add(queue.owner()));
@@ -311,6 +394,8 @@ public final class Catalog {
   private static long heapBytes(@Nullable Definition definition) {
     if (definition == null) {
       return 0;
+    } else if (definition instanceof ClientState state) {
+      return state.heapBytes();
     }
     long words =
         definition instanceof Definition.Binding binding

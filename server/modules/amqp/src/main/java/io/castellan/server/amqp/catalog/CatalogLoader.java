@@ -14,9 +14,11 @@ import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.server.logs.RecordLog;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -44,9 +46,15 @@ final class CatalogLoader {
    *
    * @param edits what must be remembered of unreadable records
    * @param newLosses the destroyed records that no earlier writer has noted
+   * @param leftovers the client state of vhosts that an older release, or a writer that then
+   *     failed, has deleted
    */
   record Loaded(
-      Definitions definitions, LiveRecords live, List<Edit> edits, List<LostRecords> newLosses) {}
+      Definitions definitions,
+      LiveRecords live,
+      List<Edit> edits,
+      List<LostRecords> newLosses,
+      List<Definition.Key> leftovers) {}
 
   private final Definitions definitions = new Definitions();
   private final LiveRecords live = new LiveRecords();
@@ -57,6 +65,7 @@ final class CatalogLoader {
 
   private final List<LostRecords> destroyed = new ArrayList<>();
   private final List<LostRecords> newLosses = new ArrayList<>();
+  private final Set<Definition.Key> leftovers = new HashSet<>();
 
   private @Nullable Definition last;
 
@@ -93,7 +102,12 @@ final class CatalogLoader {
     loader.verifyChecksum(end - 1);
     loader.forgetRecoveredQueues();
     loader.noteLosses();
-    return new Loaded(loader.definitions, loader.live, loader.edits, loader.newLosses);
+    return new Loaded(
+        loader.definitions,
+        loader.live,
+        loader.edits,
+        loader.newLosses,
+        List.copyOf(loader.leftovers));
   }
 
   private void replay(RecordLog.Entry entry) {
@@ -118,6 +132,10 @@ final class CatalogLoader {
         entry,
         value != null && (definition == null || value.length > VALUES.toBytes(definition).length));
     unreadable.remove(key);
+    leftovers.remove(key);
+    if (value == null && key.kind().equals("vhost") && key.names().size() == 1) {
+      definitions.clientState(key.names().get(0)).forEach(state -> leftovers.add(state.key()));
+    }
     definitions.remove(key);
     if (definition != null) {
       definitions.put(definition);

@@ -14,6 +14,7 @@ import io.castellan.server.amqp.definition.ChangeRules.Edit;
 import io.castellan.server.amqp.definition.ChangeRules.Removed;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Binding;
+import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +58,7 @@ final class CatalogState {
   /**
    * The tombstone of an unused key. In an update, it stands for any record that changes nothing.
    */
-  private static final Edit NO_OP = new Removed(new Definition.Key("term", List.of()));
+  static final Edit NO_OP = new Removed(new Definition.Key("term", List.of()));
 
   private final Definitions latest;
   private final LiveRecords live;
@@ -84,6 +86,9 @@ final class CatalogState {
   private long snapshotStart;
   private long copiedUntil;
 
+  /** The size of the log after the snapshot's last step. */
+  private long copiedBytes;
+
   CatalogState(CatalogLoader.Loaded loaded, SnapshotPolicy policy, Consumer<Batch> output) {
     this.latest = loaded.definitions();
     this.live = loaded.live();
@@ -108,13 +113,13 @@ final class CatalogState {
    * @param allFollow whether an unlogged period may begin
    * @throws AmqpException if the change is refused
    */
-  boolean apply(Change change, boolean allFollow) {
+  boolean apply(Change change, BooleanSupplier allFollow) {
     boolean exclusive =
         change instanceof Change.Create create && mayBeUnlogged(create.definition());
     if (ChangeRules.isAboutMembers(change)) {
       // Invariant: the log's members are the runs that have followed its period from the start.
       endPeriod();
-    } else if (exclusive && allFollow && period == NONE) {
+    } else if (exclusive && period == NONE && allFollow.getAsBoolean()) {
       period = endOffset;
       log(CatalogMark.PERIOD.set(period));
     } else if (latest.sequence() == Definitions.MAX_SEQUENCE) {
@@ -135,6 +140,11 @@ final class CatalogState {
       }
       edits.addAll(made);
       latest.setRevision(revision + 1);
+    } else if (change instanceof Change.Delete) {
+      log(made.stream().filter(edit -> !ClientState.isKey(edit.key())).toList());
+      // A vhost's client state may be too much for one batch. After a crash, the loader finds what
+      // is left.
+      made.stream().filter(edit -> ClientState.isKey(edit.key())).forEach(this::logRemoval);
     } else {
       log(made);
     }
@@ -142,9 +152,22 @@ final class CatalogState {
     while (unloggedBytes > policy.slackBytes()) {
       copy(unlogged.keySet().iterator().next());
     }
-    // Invariant: a change is in one batch, so a crash keeps all of its edits or none.
+    // Invariant: any other change is in one batch, so a crash keeps all of its edits or none.
     sealIfFull();
     return true;
+  }
+
+  private void logRemoval(Edit edit) {
+    log(List.of(edit));
+    sealIfFull();
+  }
+
+  /** Deletes the client state that a deleted vhost has left in the log. */
+  void deleteAll(List<Definition.Key> leftovers) {
+    for (Definition.Key key : leftovers) {
+      latest.remove(key);
+      logRemoval(new Removed(key));
+    }
   }
 
   private void addUnlogged(Definition.Key key) {
@@ -244,17 +267,23 @@ final class CatalogState {
       seal();
       snapshotStart = endOffset;
       uncopied = live.beginSnapshot();
+      copiedBytes = 0;
     }
     Deque<Definition.Key> keys = uncopied;
     if (keys == null || committedOffset < copiedUntil) {
       return;
     }
-    for (long limit = bytes + policy.batchBytes(); bytes < limit && !keys.isEmpty(); ) {
+    // Invariant: the snapshot keeps pace with the changes, so the log stays within a multiple of
+    // it.
+    long limit = live.logBytes() + Math.max(policy.batchBytes(), live.logBytes() - copiedBytes);
+    while (live.logBytes() < limit && !keys.isEmpty()) {
       Definition.Key key = keys.remove();
       if (live.contains(key)) {
+        sealIfFull();
         copy(key);
       }
     }
+    copiedBytes = live.logBytes();
     if (keys.isEmpty()) {
       // Invariant: every live key has a record between the marked offset and the end of the log.
       log(CatalogMark.SNAPSHOT.set(snapshotStart));

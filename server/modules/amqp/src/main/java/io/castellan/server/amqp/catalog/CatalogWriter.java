@@ -40,6 +40,8 @@ final class CatalogWriter {
    * @param complete whether the edits add every definition, so that all others are gone
    * @param base the revision that the edits continue, or 0 from a writer that logs every edit
    * @param period the unlogged period that is open after them
+   * @param firstEdit how many edits the earlier {@linkplain UpdateParts parts} had
+   * @param more whether another part follows
    */
   record Update(
       long version,
@@ -47,9 +49,19 @@ final class CatalogWriter {
       List<Edit> edits,
       @Tagged(1) int sequence,
       @Tagged(2) long base,
-      @Tagged(3) long period) {
+      @Tagged(3) long period,
+      @Tagged(4) int firstEdit,
+      @Tagged(5) boolean more) {
+    Update(long version, boolean complete, List<Edit> edits, int sequence, long base, long period) {
+      this(version, complete, edits, sequence, base, period, 0, false);
+    }
+
     Update(long version, boolean complete, List<Edit> edits) {
       this(version, complete, edits, 0, 0, CatalogMark.NONE);
+    }
+
+    Update part(List<Edit> some, int first, boolean hasMore) {
+      return new Update(version, complete, some, sequence, base, period, first, hasMore);
     }
 
     long revision() {
@@ -89,6 +101,7 @@ final class CatalogWriter {
   private final MemberTracker members;
   private final Lane lane;
   private final SnapshotPolicy policy;
+  private final ClientStateLimits limits;
   private final Runnable onReady;
 
   /** The leader epoch of the term, which may still be loading. */
@@ -106,12 +119,14 @@ final class CatalogWriter {
       MemberTracker members,
       Lane lane,
       SnapshotPolicy policy,
+      ClientStateLimits limits,
       Runnable onReady) {
     this.records = cluster.log(InternalTopic.DEFINITIONS.topic(), 0);
     this.peers = peers;
     this.members = members;
     this.lane = lane;
     this.policy = policy;
+    this.limits = limits;
     this.onReady = onReady;
     peers.serve(FOLLOW, (link, version) -> request(current -> current.follow(link, version)));
     peers.serve(CHANGE, (link, change) -> request(current -> current.change(change)));
@@ -179,6 +194,7 @@ final class CatalogWriter {
             loaded,
             recalled,
             policy,
+            limits,
             members,
             lane,
             () -> unlessResigned(began, this::fail));

@@ -25,9 +25,11 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +45,9 @@ final class WriterTerm {
   /** How long changes wait for a node to follow a new writer, or to apply an update. */
   static final long FOLLOWER_TIMEOUT_MS = 3000;
 
+  /** How long a node may take for one part, and after the last for the updates that have waited. */
+  private static final long PART_TIMEOUT_MS = 10_000;
+
   private static final long MAX_IN_FLIGHT_BYTES = 1 << 20;
   private static final RecordCodec<Change> CHANGES = new RecordCodec<>(Change.class);
 
@@ -55,6 +60,9 @@ final class WriterTerm {
 
     /** The followers that have yet to apply it. */
     final Set<Link> awaited;
+
+    /** Those for which it no longer waits, because they are still receiving the definitions. */
+    final Set<Link> excused = new HashSet<>();
 
     final List<CompletableFuture<Void>> responses = new ArrayList<>();
     boolean committed;
@@ -70,6 +78,8 @@ final class WriterTerm {
   private final RecordLog records;
   private final MemberTracker members;
   private final Lane lane;
+  private final ClientStateLimits limits;
+  private final int partBytes;
   private final Runnable onFailure;
   private final CatalogState state;
   private final Definitions latest;
@@ -77,6 +87,9 @@ final class WriterTerm {
 
   /** The open links that have got the definitions in this term. */
   private final Set<Link> served = new HashSet<>();
+
+  /** When each follower that gets the definitions in parts has last taken one. */
+  private final Map<Link, Long> progressMs = new HashMap<>();
 
   private final Deque<Pending> unappended = new ArrayDeque<>();
   private final Deque<Pending> uncommitted = new ArrayDeque<>();
@@ -98,6 +111,7 @@ final class WriterTerm {
       CatalogLoader.Loaded loaded,
       Optional<List<Definition>> recalled,
       SnapshotPolicy policy,
+      ClientStateLimits limits,
       MemberTracker members,
       Lane lane,
       Runnable onFailure) {
@@ -105,10 +119,13 @@ final class WriterTerm {
     this.records = records;
     this.members = members;
     this.lane = lane;
+    this.limits = limits;
+    partBytes = policy.batchBytes();
     this.onFailure = onFailure;
     state = new CatalogState(loaded, policy, batch -> enqueue(batch, followers));
     latest = state.latest();
     state.recover(recalled);
+    state.deleteAll(loaded.leftovers());
     lane.schedule(FOLLOWER_TIMEOUT_MS, this::onAttached);
   }
 
@@ -146,12 +163,14 @@ final class WriterTerm {
       return waiting.response.thenCompose(Function.identity());
     }
     try {
-      if (Fragments.occursIn(CHANGES.toBytes(change))) {
+      limits.check(latest, change);
+      boolean deletes = change instanceof Change.Delete || change instanceof Change.DeleteQueue;
+      if (!deletes && Fragments.occursIn(CHANGES.toBytes(change))) {
         // After damage to the disk, binary arguments could pass for another record, such as a user.
         throw new AmqpException(
             ReplyCode.PRECONDITION_FAILED, "the arguments contain a reserved byte sequence");
       }
-      boolean changed = state.apply(change, allFollow());
+      boolean changed = state.apply(change, this::allFollow);
       return respond(
           new Result(latest.version(), changed, ReplyCode.NOT_FOUND, "", latest.sequence()));
     } catch (AmqpException e) {
@@ -253,18 +272,45 @@ final class WriterTerm {
         records.flush();
         records.deleteBefore(startOffset);
       }
-      Set<Link> awaited = pending.awaited;
-      pending.timeout =
-          lane.schedule(FOLLOWER_TIMEOUT_MS, () -> List.copyOf(awaited).forEach(this::drop));
-      for (Link link : awaited) {
-        link.call(CatalogWriter.UPDATE, batch.update())
-            .whenCompleteAsync(
-                (applied, failure) -> {
-                  if (awaited.remove(link) && (failure != null || !applied)) {
-                    drop(link);
-                  }
-                },
-                lane);
+      pending.timeout = lane.schedule(FOLLOWER_TIMEOUT_MS, () -> onTimeout(pending));
+      pending.awaited.forEach(link -> push(pending, link));
+    }
+  }
+
+  private void push(Pending pending, Link link) {
+    for (Update part : UpdateParts.split(pending.batch.update(), link.level(), partBytes)) {
+      link.call(CatalogWriter.UPDATE, part)
+          .whenCompleteAsync(
+              (applied, failure) ->
+                  onPushed(pending, link, part.more(), failure == null && applied),
+              lane);
+    }
+  }
+
+  private void onPushed(Pending pending, Link link, boolean more, boolean applied) {
+    if (!pending.excused.contains(link) && !pending.awaited.contains(link)) {
+      return;
+    }
+    if (!applied) {
+      drop(link);
+    } else if (more && followers.contains(link)) {
+      progressMs.put(link, lane.clock().monotonicMs());
+    }
+    if (!more) {
+      pending.awaited.remove(link);
+    }
+  }
+
+  /** Keeps a node that is catching up, because it would start over and might never finish. */
+  private void onTimeout(Pending pending) {
+    long nowMs = lane.clock().monotonicMs();
+    for (Link link : List.copyOf(pending.awaited)) {
+      if (progressMs.getOrDefault(link, Long.MIN_VALUE) > nowMs - PART_TIMEOUT_MS) {
+        pending.awaited.remove(link);
+        pending.excused.add(link);
+        state.endPeriod();
+      } else {
+        drop(link);
       }
     }
   }
@@ -275,6 +321,7 @@ final class WriterTerm {
    */
   private void drop(Link link) {
     followers.remove(link);
+    progressMs.remove(link);
     pending().forEach(pending -> pending.awaited.remove(link));
     state.endPeriod();
   }

@@ -40,7 +40,8 @@ public sealed interface Change {
 
   /**
    * Deletes definitions and then stores client state, all or nothing. It is refused with 405 unless
-   * the state under a key has this token, or for 0 is absent.
+   * the state under a key has this token, or for 0 is absent; with 506 if there is no room for the
+   * state; and with 540 while a member runs an older release.
    */
   @WireId("Fenced")
   record Fenced(

@@ -126,6 +126,7 @@ public final class ChangeRules {
     Queue queue = definitions.queue(change.queueId());
     if (queue != null && !queue.arguments().equals(change.arguments())) {
       Queue changed = queue.withArguments(change.arguments());
+      Arguments.check(changed);
       definitions.put(changed);
       edits.add(new Added(changed));
     }
@@ -218,7 +219,9 @@ public final class ChangeRules {
       Stream<Definition> candidates =
           definitions.hasLostRecords()
               ? definitions.all().stream()
-              : Stream.concat(definitions.unindexed(), definitions.queues(vhost.name()).stream());
+              : Stream.concat(
+                  Stream.concat(definitions.unindexed(), definitions.queues(vhost.name()).stream()),
+                  definitions.clientState(vhost.name()));
       return candidates.filter(other -> other.vhost().equals(vhost.name()));
     } else if (removed instanceof User user) {
       return definitions.unindexed().filter(other -> other.user().equals(user.name()));

@@ -239,10 +239,17 @@ public sealed interface Definition {
       implements Definition {
     @Override
     public Key key() {
+      String kind = toQueue ? "queue-binding" : "exchange-binding";
+      return Key.of(kind, vhost, source, destination, routingKey, encodedArguments());
+    }
+
+    private String encodedArguments() {
+      if (arguments.isEmpty()) {
+        return "\0\0\0\0";
+      }
       ByteBuf table = Unpooled.buffer(arguments.encodedSize());
       arguments.sorted().write(table);
-      String kind = toQueue ? "queue-binding" : "exchange-binding";
-      return Key.of(kind, vhost, source, destination, routingKey, table.toString(ISO_8859_1));
+      return table.toString(ISO_8859_1);
     }
 
     /**
@@ -364,8 +371,27 @@ public sealed interface Definition {
   @WireId("ClientState")
   record ClientState(String vhost, String table, String name, long token, byte[] value)
       implements Definition {
+    static final String KIND = "client-state";
+
+    /** Its objects and map entries on the writer's node, which has two sets of definitions. */
+    private static final int ENTRY_BYTES = 800;
+
+    /** A value that fences counts at least this much, so that a will fits even in a full table. */
+    private static final int FENCE_BYTES = 256;
+
     public static Key key(String vhost, String table, String name) {
-      return Key.of("client-state", vhost, table, name);
+      return Key.of(KIND, vhost, table, name);
+    }
+
+    public static boolean isKey(Key key) {
+      return key.kind().equals(KIND);
+    }
+
+    /** Returns about the heap that it takes. A map's key may keep an earlier copy of the names. */
+    public long heapBytes() {
+      return ENTRY_BYTES
+          + 4L * (vhost.length() + name.length())
+          + Math.max(value.length, token == 0 ? 0 : FENCE_BYTES);
     }
 
     @Override

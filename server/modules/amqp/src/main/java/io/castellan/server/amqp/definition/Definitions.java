@@ -6,6 +6,7 @@ import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Limit;
 import io.castellan.server.amqp.definition.Definition.Member;
+import io.castellan.server.amqp.definition.Definition.Parameter;
 import io.castellan.server.amqp.definition.Definition.Permission;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
@@ -47,7 +48,13 @@ public final class Definitions {
   private final Map<Definition.Key, LostRecords> lost = new ConcurrentHashMap<>();
   private final Map<List<String>, NavigableMap<String, Definition.ClientState>> tables =
       new ConcurrentHashMap<>();
+  private final Map<String, Long> tableBytes = new ConcurrentHashMap<>();
+  private final Map<String, Map<String, Parameter>> notes = new ConcurrentHashMap<>();
   private volatile long revision = revision(UNKNOWN, 0);
+  private volatile long topologyRevision = revision;
+  private volatile int level = FormatLevel.BASE;
+  private volatile long maxMessageBytes;
+  private boolean topologyChanged;
 
   /** Returns the offset in the definitions' log up to which every change has been applied. */
   public long version() {
@@ -59,7 +66,7 @@ public final class Definitions {
   }
 
   public void setVersion(long version) {
-    revision = revision(version, 0);
+    setRevision(revision(version, 0));
   }
 
   /** Returns the number of changes after the version, which the log does not have. */
@@ -81,7 +88,16 @@ public final class Definitions {
   }
 
   public void setRevision(long revision) {
+    if (topologyChanged) {
+      topologyChanged = false;
+      topologyRevision = revision;
+    }
     this.revision = revision;
+  }
+
+  /** Returns the last revision that has changed more than client state. */
+  public long topologyRevision() {
+    return topologyRevision;
   }
 
   long nextUnloggedId() {
@@ -101,11 +117,29 @@ public final class Definitions {
     return byKind.getOrDefault(kind, Map.of()).values().stream().map(kind::cast);
   }
 
-  /** Returns all but the queues and bindings, which may be many, and have indexes. */
+  /** Returns all but the queues, bindings and client state, which may be many, and have indexes. */
   Stream<Definition> unindexed() {
     return byKind.entrySet().stream()
         .filter(kind -> kind.getKey() != Queue.class && kind.getKey() != Binding.class)
+        .filter(kind -> kind.getKey() != Definition.ClientState.class)
         .flatMap(kind -> kind.getValue().values().stream());
+  }
+
+  /** Returns all tables of a vhost. */
+  public Stream<Definition.ClientState> clientState(String vhost) {
+    return tables.entrySet().stream()
+        .filter(table -> table.getKey().get(0).equals(vhost))
+        .flatMap(table -> table.getValue().values().stream());
+  }
+
+  /** Returns the heap that one kind of client state takes, in all vhosts. */
+  public long tableBytes(String table) {
+    return tableBytes.getOrDefault(table, 0L);
+  }
+
+  /** Returns the internal parameters of a component. */
+  Collection<Parameter> notes(String component) {
+    return notes.getOrDefault(component, Map.of()).values();
   }
 
   Collection<Queue> queues(String vhost) {
@@ -177,7 +211,22 @@ public final class Definitions {
    * Returns the {@link FormatLevel} that every member has, running or not. A rollback lowers it.
    */
   public int level() {
-    return all(Member.class).mapToInt(Member::level).min().orElse(FormatLevel.BASE);
+    return level;
+  }
+
+  /** Returns the least {@link Member#maxMessageBytes} that is known, or 0. */
+  public long maxMessageBytes() {
+    return maxMessageBytes;
+  }
+
+  private void onMembersChanged() {
+    level = all(Member.class).mapToInt(Member::level).min().orElse(FormatLevel.BASE);
+    maxMessageBytes =
+        all(Member.class)
+            .mapToLong(Member::maxMessageBytes)
+            .filter(bytes -> bytes > 0)
+            .min()
+            .orElse(0);
   }
 
   /** Returns a vhost's or a user's limit, or {@code Long.MAX_VALUE}. */
@@ -206,6 +255,7 @@ public final class Definitions {
   public @Nullable Definition put(Definition definition) {
     Definition.Key key = definition.key();
     Definition old = all.put(key, definition);
+    topologyChanged |= !(definition instanceof Definition.ClientState);
     Optional.ofNullable(LostRecords.of(definition)).ifPresent(range -> lost.put(key, range));
     byKind
         .computeIfAbsent(definition.getClass(), kind -> new ConcurrentHashMap<>())
@@ -223,6 +273,14 @@ public final class Definitions {
           .computeIfAbsent(
               List.of(state.vhost(), state.table()), first -> new ConcurrentSkipListMap<>())
           .put(state.name(), state);
+      long before = old instanceof Definition.ClientState earlier ? earlier.heapBytes() : 0;
+      tableBytes.merge(state.table(), state.heapBytes() - before, Long::sum);
+    } else if (definition instanceof Member) {
+      onMembersChanged();
+    } else if (definition instanceof Parameter note && note.vhost().equals(Parameter.INTERNAL)) {
+      notes
+          .computeIfAbsent(note.component(), first -> new ConcurrentHashMap<>())
+          .put(note.name(), note);
     } else if (definition instanceof Binding binding) {
       bySource
           .computeIfAbsent(binding.sourceKey(), k -> ConcurrentHashMap.newKeySet(1))
@@ -240,6 +298,7 @@ public final class Definitions {
     lost.remove(key);
     if (old != null) {
       requireNonNull(byKind.get(old.getClass())).remove(key);
+      topologyChanged |= !(old instanceof Definition.ClientState);
     }
     if (old instanceof Queue queue) {
       queuesById.remove(queue.id(), queue);
@@ -251,6 +310,14 @@ public final class Definitions {
       tables.computeIfPresent(
           List.of(state.vhost(), state.table()),
           (id, table) -> table.remove(state.name()) != null && table.isEmpty() ? null : table);
+      tableBytes.merge(state.table(), -state.heapBytes(), Long::sum);
+    } else if (old instanceof Member) {
+      onMembersChanged();
+    } else if (old instanceof Parameter note && note.vhost().equals(Parameter.INTERNAL)) {
+      notes.computeIfPresent(
+          note.component(),
+          (component, named) ->
+              named.remove(note.name()) != null && named.isEmpty() ? null : named);
     } else if (old instanceof Binding binding) {
       bySource.computeIfPresent(binding.sourceKey(), (k, set) -> without(set, binding));
       byDestination.computeIfPresent(binding.destinationKey(), (k, set) -> without(set, binding));

@@ -23,12 +23,7 @@ public record QueueDeletion(String shard, long queue, int nameHash) {
 
   /** Returns the records for a shard. */
   public static List<QueueDeletion> all(Definitions definitions, ShardId shard) {
-    String component = COMPONENT + ":" + shard;
-    return definitions
-        .all(Parameter.class)
-        .filter(
-            stored ->
-                stored.vhost().equals(Parameter.INTERNAL) && stored.component().equals(component))
+    return definitions.notes(COMPONENT + ":" + shard).stream()
         .map(
             stored ->
                 new QueueDeletion(

@@ -219,7 +219,8 @@ final class ShardSession {
   }
 
   private void transmit(boolean attaches, long first, List<Op> ops) {
-    long revision = relay.definitions.revision();
+    // No queue depends on client state, so the leader does not wait for its frequent changes.
+    long revision = relay.definitions.topologyRevision();
     Request request =
         new Request(
             shard,

@@ -43,6 +43,7 @@ final class CatalogCluster implements AutoCloseable {
   final List<Node> nodes = new ArrayList<>();
   final TreeMap<Long, RecordLog.Entry> log = new TreeMap<>();
   private final Random random;
+  private final long budgetBytes;
   private final List<Wire> wires = new ArrayList<>();
   private final TreeMap<Long, Consumer<Boolean>> uncommitted = new TreeMap<>();
   private Placement placement = placement(0, 0);
@@ -50,9 +51,15 @@ final class CatalogCluster implements AutoCloseable {
   private long committedOffset;
   long startOffset;
   long endOffset;
+  int largestFrame;
   long diskFree = Long.MAX_VALUE;
 
   CatalogCluster(Random random) {
+    this(random, 480 << 20);
+  }
+
+  CatalogCluster(Random random, long budgetBytes) {
+    this.budgetBytes = budgetBytes;
     this.random = random;
     for (int id = 0; id < 3; id++) {
       nodes.add(new Node(id, FormatLevel.CURRENT));
@@ -124,7 +131,9 @@ final class CatalogCluster implements AutoCloseable {
   }
 
   private boolean deliver(Wire wire) {
-    if (wire.sender.paused || wire.receiver.paused) {
+    if (wire.sender.paused
+        || wire.receiver.paused
+        || wire.receiver.receivedBytes >= wire.receiver.receiveLimit) {
       return false;
     }
     wire.from.runPendingTasks();
@@ -135,6 +144,11 @@ final class CatalogCluster implements AutoCloseable {
     }
     ByteBuf frame = wire.from.readOutbound();
     if (frame != null) {
+      largestFrame = Math.max(largestFrame, frame.readableBytes());
+      wire.receiver.receivedBytes += frame.readableBytes();
+      if (frame.getByte(Integer.BYTES) == 0) {
+        frame.setLong(Integer.BYTES + 1, wire.sender.self.level()); // A ping states the level.
+      }
       wire.to.writeInbound(frame);
     }
     return frame != null;
@@ -174,7 +188,7 @@ final class CatalogCluster implements AutoCloseable {
     final Definitions definitions = new Definitions();
     final Catalog catalog;
     private final Lane lane = new Lane("control", Integer.MAX_VALUE, clock, (failed, cause) -> {});
-    private final StateBudget.Scope budget = StateBudget.PROCESS.scope();
+    final StateBudget.Scope budget = new StateBudget(budgetBytes).scope();
     private final PeerLinks peers;
     final MemberTracker members;
     private Consumer<Channel> acceptor = Channel::close;
@@ -183,6 +197,8 @@ final class CatalogCluster implements AutoCloseable {
     boolean warm = true;
     boolean stalled;
     boolean paused;
+    long receivedBytes;
+    long receiveLimit = Long.MAX_VALUE;
     boolean lostExclusives;
 
     Node(int id, int level) {
@@ -203,6 +219,7 @@ final class CatalogCluster implements AutoCloseable {
               members,
               lane,
               budget,
+              Long.MAX_VALUE,
               new SnapshotPolicy(SLACK_BYTES, 600, () -> diskFree));
       catalog.onExclusivesLost(owners -> lostExclusives |= owners.contains(self.name()));
       peers.start();

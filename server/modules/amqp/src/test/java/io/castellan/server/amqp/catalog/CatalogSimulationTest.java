@@ -8,10 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.amqp.protocol.FieldTable;
+import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.catalog.CatalogCluster.Node;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Binding;
+import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Parameter;
 import io.castellan.server.amqp.definition.Definition.Queue;
@@ -19,6 +21,7 @@ import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.wire.FormatLevel;
+import io.castellan.server.heap.StateKind;
 import io.castellan.testing.Seeds;
 import java.io.IOException;
 import java.util.HashMap;
@@ -118,6 +121,10 @@ class CatalogSimulationTest {
     }
     for (Node node : cluster.nodes) {
       assertFalse(node.definitions.areLoginsLocked());
+      long stateBytes =
+          node.definitions.all(ClientState.class).mapToLong(ClientState::heapBytes).sum();
+      assertEquals(stateBytes, node.definitions.tableBytes("t"));
+      assertEquals(stateBytes, node.budget.budget().used(StateKind.CLIENT_STATE));
       assertEquals(
           Set.copyOf(cluster.nodes.get(0).definitions.all()), Set.copyOf(node.definitions.all()));
     }
@@ -167,9 +174,16 @@ class CatalogSimulationTest {
           own
               ? ShardId.local(node.self.brokerId(), node.self.incarnation(), 0)
               : ShardId.replicated("t", 0);
-      int choice = random.nextInt(60);
+      int choice = random.nextInt(80);
       if (choice == 0 || !state.contains("vhost")) {
         toggle(state, Vhost.named(vhost));
+      } else if (choice >= 76 && ids.containsKey(name)) {
+        submit(
+            new Change.SetArguments(
+                ids.get(name), FieldTable.EMPTY.with("x-expires", FieldValue.of(choice))),
+            possible);
+      } else if (choice >= 60) {
+        takeSession(state);
       } else if (choice < 3 || !state.contains(source)) {
         toggle(
             state,
@@ -193,6 +207,26 @@ class CatalogSimulationTest {
       } else {
         toggle(state, new Binding(vhost, source, name, true, "", FieldTable.EMPTY));
       }
+    }
+
+    /** Gives the session a new token, and in the same change adds or deletes a value. */
+    private void takeSession(Set<String> state) {
+      ClientState session = new ClientState(vhost, "t", "session", ++probes, new byte[0]);
+      ClientState value =
+          new ClientState(
+              vhost, "t", "value" + random.nextInt(6), 0, new byte[random.nextInt(100)]);
+      long token = node.definitions.get(session.key()) instanceof ClientState old ? old.token() : 0;
+      Set<String> next = new TreeSet<>(state);
+      next.remove("session" + token);
+      next.add(name(session));
+      boolean adds = !next.remove(name(value)) && next.add(name(value));
+      submit(
+          new Change.Fenced(
+              session.key(),
+              token,
+              List.of(value.key()),
+              adds ? List.of(session, value) : List.of(session)),
+          Set.of(next));
     }
 
     private void toggle(Set<String> state, Definition definition) {
@@ -289,6 +323,8 @@ class CatalogSimulationTest {
     private static String name(Definition definition) {
       if (definition instanceof Binding binding) {
         return binding.source() + ">" + binding.destination();
+      } else if (definition instanceof ClientState state) {
+        return state.name() + state.token();
       }
       return definition instanceof Vhost ? "vhost" : definition.key().names().get(1);
     }

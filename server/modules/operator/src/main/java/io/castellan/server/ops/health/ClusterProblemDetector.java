@@ -181,6 +181,8 @@ public final class ClusterProblemDetector {
       case SESSIONS -> "Find the ZooKeeper or AMQP client that holds them, and restart it.";
       case QUEUES ->
           "Deleting unused queues, exchanges and bindings makes room, but loses their messages.";
+      case CLIENT_STATE ->
+          "Clearing retained MQTT messages makes room, but new subscribers no longer get them.";
       case SCHEMAS ->
           "Deleting subjects permanently makes room, but records that use their schemas become unreadable.";
       case MESSAGES ->
