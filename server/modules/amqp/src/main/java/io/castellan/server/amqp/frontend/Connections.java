@@ -42,6 +42,7 @@ public final class Connections {
   private static final String MINORITY = "this node cannot reach a majority of its cluster";
 
   private static final String MAINTENANCE = "Node was put into maintenance mode";
+  private static final String SHUTDOWN = "broker forced connection closure with reason 'shutdown'";
   private static final String EXPELLED = "the cluster has marked this node as down";
 
   private final AmqpBroker broker;
@@ -250,12 +251,17 @@ public final class Connections {
 
   /** Closes every connection, and completes when what they have sent is stored. */
   public CompletableFuture<Void> shutDown() {
-    return closeAll("broker forced connection closure with reason 'shutdown'");
+    return closeAll(SHUTDOWN);
   }
 
   /** Like {@link #shutDown}, for a node that enters maintenance mode. */
   public CompletableFuture<Void> drain() {
     return closeAll(MAINTENANCE);
+  }
+
+  /** Returns whether a connection is closed because the node stops or enters maintenance mode. */
+  public static boolean isStopping(AmqpException error) {
+    return error.detail().equals(SHUTDOWN) || error.detail().equals(MAINTENANCE);
   }
 
   private CompletableFuture<Void> closeAll(String reason) {

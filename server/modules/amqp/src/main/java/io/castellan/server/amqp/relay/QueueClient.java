@@ -60,10 +60,10 @@ public interface QueueClient {
     void onCancelled();
 
     /** With a permit, the consumer could get a message. */
-    void onPermitWanted();
+    default void onPermitWanted() {}
 
     /** The last permit has had all its deliveries. */
-    void onPermitEnded();
+    default void onPermitEnded() {}
   }
 
   /** The queue's side of a consumer. */

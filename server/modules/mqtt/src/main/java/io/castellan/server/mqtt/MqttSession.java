@@ -1,0 +1,264 @@
+package io.castellan.server.mqtt;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.castellan.amqp.protocol.FieldTable;
+import io.castellan.amqp.protocol.FieldValue;
+import io.castellan.amqp.protocol.ReplyCode;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
+import io.castellan.server.amqp.broker.VhostAccess;
+import io.castellan.server.amqp.broker.VhostAccess.Right;
+import io.castellan.server.amqp.definition.Arguments;
+import io.castellan.server.amqp.definition.Change;
+import io.castellan.server.amqp.definition.Definition;
+import io.castellan.server.amqp.definition.Definition.ClientState;
+import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.relay.Confirm;
+import io.castellan.server.amqp.routing.ExchangeRouter;
+import io.netty.util.NetUtil;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This node's hold on a session, from its claim to its release. The holder is a connection, or the
+ * reaper. It belongs to a worker's loop.
+ */
+final class MqttSession {
+  /**
+   * How long the end of a connection waits for queues, so that one that is down blocks no login.
+   */
+  static final long STORE_WAIT_MS = 3000;
+
+  private static final Logger log = LoggerFactory.getLogger(MqttSession.class);
+
+  final SessionId id;
+  final long token = newToken();
+  final FencedWriter writer;
+  final Qos2Ledger ledger;
+
+  private final MqttFrontEnd front;
+  private final BrokerWorker worker;
+  private final AmqpBroker broker;
+  private final Runnable onEvicted;
+  private final boolean resumed;
+  private final CompletableFuture<Void> released = new CompletableFuture<>();
+  private SessionRecord record;
+
+  /**
+   * Prepares a claim.
+   *
+   * @param resumed whether it keeps what the session has. Otherwise the claim deletes that
+   */
+  MqttSession(
+      MqttFrontEnd front,
+      BrokerWorker worker,
+      SessionId id,
+      SessionRecord record,
+      boolean resumed,
+      Runnable onEvicted) {
+    this.front = front;
+    this.worker = worker;
+    this.broker = worker.broker();
+    this.id = id;
+    this.record = record.heldBy(broker.self().brokerId(), broker.self().incarnation());
+    this.resumed = resumed;
+    this.onEvicted = onEvicted;
+    writer = new FencedWriter(worker, id.key(), token);
+    ledger = new Qos2Ledger(id, broker.definitions(), writer);
+  }
+
+  static long newToken() {
+    return ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
+  }
+
+  SessionRecord record() {
+    return record;
+  }
+
+  boolean isResumed() {
+    return resumed;
+  }
+
+  boolean isPersistent() {
+    return record.expirySeconds() > 0;
+  }
+
+  /** Takes the session. Fails with 405 unless its record still has that token, or 0 for none. */
+  CompletableFuture<MqttSession> claim(long expected) {
+    front.owners.add(this);
+    return broker
+        .catalog()
+        .submit(
+            new Change.Fenced(
+                id.key(),
+                expected,
+                resumed ? List.of() : contents(),
+                List.of(record.toState(id, token))))
+        .whenCompleteAsync(
+            (changed, failure) -> {
+              if (failure != null) {
+                forget();
+              } else if (!isHeld()) {
+                evict();
+              }
+            },
+            worker.loop())
+        .thenApplyAsync(changed -> this, worker.loop());
+  }
+
+  private boolean isHeld() {
+    return broker.definitions().get(id.key()) instanceof ClientState state
+        && state.token() == token;
+  }
+
+  private List<Definition.Key> contents() {
+    return Stream.<Definition>concat(
+            id.queues(broker.definitions()).stream(), ledger.states().stream())
+        .map(Definition::key)
+        .toList();
+  }
+
+  /** Asks the holder to release the session, and completes when it has. Runs on any thread. */
+  CompletableFuture<Void> evict() {
+    worker.loop().execute(onEvicted);
+    return released;
+  }
+
+  /** Records a new durable queue. */
+  CompletableFuture<Void> saveQueues() {
+    record = record.withQueues(id.queues(broker.definitions()));
+    writer.put(record.toState(id, token));
+    return writer.commit();
+  }
+
+  /** Follows a DISCONNECT. */
+  void update(long expirySeconds, boolean keepsWill) {
+    record = record.with(expirySeconds, keepsWill ? record.will() : null);
+  }
+
+  /** As in RabbitMQ, a queue expires by itself, so also while the plug-in is off. */
+  FieldTable withExpiry(FieldTable arguments) {
+    long ms = 1000 * record.expirySeconds();
+    return ms > Arguments.MAX_TTL_MS
+        ? arguments.without("x-expires")
+        : arguments.with("x-expires", FieldValue.of(ms));
+  }
+
+  /** Gives the queues the session's expiry, which each CONNECT and DISCONNECT may change. */
+  CompletableFuture<?> syncExpiry() {
+    for (Queue queue : isPersistent() ? id.queues(broker.definitions()) : List.<Queue>of()) {
+      FieldTable wanted = withExpiry(queue.arguments());
+      if (!wanted.equals(queue.arguments()) && isHeld()) {
+        return broker
+            .catalog()
+            .submit(new Change.SetArguments(queue.id(), wanted))
+            .whenCompleteAsync((changed, failure) -> {}, worker.loop())
+            .thenCompose(changed -> syncExpiry());
+      }
+    }
+    return completedFuture(null);
+  }
+
+  /** Sends the will if it is due, and deletes the session if it has ended. It never fails. */
+  CompletableFuture<Void> release() {
+    long nowMs = broker.clock().wallClockMs();
+    record = record.closedAt(nowMs);
+    SessionRecord.Will will = record.will();
+    CompletableFuture<Void> sent = completedFuture(null);
+    if (will != null && record.dueMs() <= nowMs && isHeld()) {
+      // Invariant: a will leaves the stored record only after it is sent, so a crash repeats it.
+      sent = sent.thenCompose(unused -> send(will, nowMs));
+      update(record.expirySeconds(), false);
+    }
+    sent.whenComplete(
+        (unused, failure) -> {
+          if (failure != null) {
+            log.warn(
+                "Cannot send an MQTT client's will clientId={} vhost={} reason={}",
+                id.clientId(),
+                id.vhost(),
+                MqttRefusal.of(failure).detail);
+          }
+          store(record.endsAtMs() <= nowMs);
+        });
+    return released;
+  }
+
+  private CompletableFuture<Void> send(SessionRecord.Will will, long nowMs) {
+    VhostAccess access =
+        new VhostAccess(
+            broker.definitions(),
+            id.vhost(),
+            will.user(),
+            NetUtil.createInetAddressFromIpAddressString(will.address()),
+            id.clientId());
+    Publication publication = will.message().laterBy(nowMs);
+    Message message = broker.intercept(front.mapper.published(publication, id.clientId(), 0));
+    ExchangeRouter.Table table = worker.target(access, message.exchange());
+    access.checkTopic(Right.WRITE, table.exchange(), message.routingKey());
+    CompletableFuture<Void> retained =
+        front.retained.update(id.vhost(), publication, writer)
+            ? writer.commit()
+            : completedFuture(null);
+    // Subscribers get it even if there is no room to retain it.
+    return retained
+        .exceptionally(failure -> null)
+        .thenCompose(
+            unused -> {
+              CompletableFuture<Void> stored = new CompletableFuture<>();
+              Confirm confirm = new Confirm(ok -> stored.complete(null));
+              if (isHeld()) {
+                worker.publish(access, table, message, confirm);
+              }
+              confirm.done(true);
+              return bounded(stored, worker);
+            })
+        .thenCompose(unused -> retained);
+  }
+
+  /** Completes with a future, or after {@link #STORE_WAIT_MS}. */
+  static CompletableFuture<Void> bounded(CompletableFuture<Void> stored, BrokerWorker worker) {
+    CompletableFuture<Void> done = stored.copy();
+    var timeout =
+        worker.loop().schedule(() -> done.complete(null), STORE_WAIT_MS, TimeUnit.MILLISECONDS);
+    return done.thenRun(() -> timeout.cancel(false));
+  }
+
+  private void store(boolean ended) {
+    syncExpiry()
+        .thenCompose(unused -> writer.whenIdle())
+        .thenCompose(
+            unused -> {
+              if (ended) {
+                contents().forEach(writer::delete);
+                writer.delete(id.key());
+              } else {
+                writer.put(record.heldBy(-1, 0).toState(id, newToken()));
+              }
+              return writer.commit();
+            })
+        .whenComplete(
+            (unused, failure) -> {
+              if (failure != null && MqttRefusal.is(ReplyCode.INTERNAL_ERROR, failure)) {
+                store(ended); // It has timed out, and the reaper would send a will that is void.
+              } else {
+                forget();
+              }
+            });
+  }
+
+  private void forget() {
+    front.owners.remove(this);
+    released.complete(null);
+    if (isHeld()) {
+      front.reaper.check(id.key());
+    }
+  }
+}

@@ -1,0 +1,82 @@
+package io.castellan.server.mqtt;
+
+import io.castellan.server.amqp.definition.Definition.Binding;
+import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.Definitions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** A session's subscriptions with their bindings, indexed for its deliveries. */
+final class SubscriptionSet {
+  private record Bound(MqttSubscription subscription, List<Binding> bindings) {}
+
+  private final Map<String, Bound> byName = new HashMap<>(2);
+
+  /** Those that a topic cannot be looked up for. Hubs have thousands of the others. */
+  private final Map<String, MqttSubscription> patterns = new LinkedHashMap<>(2);
+
+  /** Reads a session's bindings. */
+  SubscriptionSet(SessionId id, Definitions definitions, MqttFrontEnd front) {
+    for (int qos = 0; qos <= 1; qos++) {
+      for (Binding binding : definitions.bindingsTo(Queue.key(id.vhost(), id.queueName(qos)))) {
+        if (binding.source().equals(front.config.exchange())) {
+          add(MqttSubscription.of(binding, qos, front.topics), List.of(binding));
+        }
+      }
+    }
+  }
+
+  /** Puts a subscription's options in force, and adds to the bindings of its name. */
+  void add(MqttSubscription subscription, List<Binding> more) {
+    put(
+        subscription,
+        Stream.concat(bindings(subscription.name()).stream(), more.stream()).distinct().toList());
+  }
+
+  void put(MqttSubscription subscription, List<Binding> bindings) {
+    String name = subscription.name();
+    byName.put(name, new Bound(subscription, bindings));
+    if (subscription.isShared() || MqttTopics.hasWildcard(name) || name.contains("*")) {
+      patterns.put(name, subscription);
+    }
+  }
+
+  void remove(String name) {
+    byName.remove(name);
+    patterns.remove(name);
+  }
+
+  List<Binding> bindings(String name) {
+    Bound bound = byName.get(name);
+    return bound == null ? List.of() : bound.bindings;
+  }
+
+  /** Returns the subscriptions of one of the two queues that match a topic. */
+  List<MqttSubscription> matching(String topic, int queueQos) {
+    List<MqttSubscription> found = new ArrayList<>(1);
+    Bound exact = byName.get(topic);
+    if (exact != null
+        && exact.subscription.queueQos() == queueQos
+        && !patterns.containsKey(topic)) {
+      found.add(exact.subscription);
+    }
+    for (MqttSubscription pattern : patterns.values()) {
+      if (pattern.queueQos() == queueQos && MqttTopics.matches(pattern.filter(), topic)) {
+        found.add(pattern);
+      }
+    }
+    return found;
+  }
+
+  /** Returns those whose bindings get a topic, whether or not they match it. */
+  List<MqttSubscription> routing(String topic, int queueQos) {
+    return byName.values().stream()
+        .map(Bound::subscription)
+        .filter(each -> each.queueQos() == queueQos && MqttTopics.isRouted(each.filter(), topic))
+        .toList();
+  }
+}

@@ -1,0 +1,359 @@
+package io.castellan.server.mqtt;
+
+import static io.castellan.server.mqtt.MqttPeer.message;
+import static io.castellan.server.mqtt.MqttPeer.property;
+import static io.castellan.server.mqtt.MqttPeer.session;
+import static io.netty.handler.codec.mqtt.MqttMessageType.DISCONNECT;
+import static io.netty.handler.codec.mqtt.MqttMessageType.PUBACK;
+import static io.netty.handler.codec.mqtt.MqttMessageType.PUBCOMP;
+import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREC;
+import static io.netty.handler.codec.mqtt.MqttMessageType.PUBREL;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.amqp.protocol.FieldValue;
+import io.castellan.server.amqp.MemoryCluster;
+import io.castellan.server.amqp.definition.Change;
+import io.castellan.server.amqp.definition.Definition;
+import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.amqp.frontend.ClientKind;
+import io.castellan.server.logging.LoggerCapture;
+import io.castellan.testing.Await;
+import io.netty.handler.codec.mqtt.MqttMessageBuilders;
+import io.netty.handler.codec.mqtt.MqttProperties;
+import io.netty.handler.codec.mqtt.MqttPublishMessage;
+import io.netty.handler.codec.mqtt.MqttQoS;
+import io.netty.handler.codec.mqtt.MqttVersion;
+import java.io.ByteArrayOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * What needs two nodes, their clock, or single packets. Parity with the originals is tested apart.
+ */
+class MqttFrontEndTest {
+  @TempDir Path directory;
+  private MemoryCluster cluster;
+  private final LoggerCapture bugs = new LoggerCapture("io.castellan.server");
+  private final List<MqttPeer> peers = new ArrayList<>();
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster =
+        new MemoryCluster(directory).withFrontEnds((plugin, broker) -> new MqttFrontEnd(broker));
+    startNode(0);
+  }
+
+  private void startNode(int node) throws Exception {
+    cluster.start(
+        node,
+        Map.of(
+            "RABBITMQ_ENABLED_PLUGINS",
+            "rabbitmq_mqtt",
+            "mqtt.listeners.tcp.default",
+            "127.0.0.1:0",
+            "mqtt.login_timeout",
+            "60000"));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    for (MqttPeer peer : peers) {
+      peer.close();
+    }
+    cluster.close();
+    bugs.close();
+    assertEquals(
+        List.of(),
+        bugs.lines().stream()
+            .filter(line -> line.contains("unexpectedly") || line.contains("unexpected error"))
+            .toList());
+  }
+
+  private MqttPeer open(int node) throws IOException {
+    MqttPeer peer = new MqttPeer(cluster.server(node).addresses(ClientKind.MQTT).get(0));
+    peers.add(peer);
+    return peer;
+  }
+
+  private MqttPeer connect(int node, MqttMessageBuilders.ConnectBuilder connect)
+      throws IOException {
+    MqttPeer peer = open(node);
+    peer.connect(connect);
+    return peer;
+  }
+
+  private MqttPeer guest() throws IOException {
+    return connect(0, session("", 0));
+  }
+
+  private Definitions definitions() {
+    return cluster.server(0).broker().definitions();
+  }
+
+  private void change(Change change) {
+    cluster.server(0).broker().catalog().submit(change).join();
+  }
+
+  private static MqttMessageBuilders.ConnectBuilder withWill(String clientId, int delaySeconds) {
+    return session(clientId, 1000)
+        .willFlag(true)
+        .willTopic("will/" + clientId)
+        .willMessage("gone".getBytes(UTF_8))
+        .willProperties(property(MqttProperties.WILL_DELAY_INTERVAL, delaySeconds));
+  }
+
+  @Test
+  void eachStepOfQos2SurvivesATakeoverOnAnotherNode() throws Exception {
+    startNode(1);
+    MqttPeer reader = connect(0, session("reader", 100)).subscribe("t", 2);
+    for (int node = 0; node < 2; node++) {
+      MqttPeer writer = connect(node, session("writer", 100));
+      writer.send(message("t", "once", 2).build());
+      assertEquals(0, writer.reason(PUBREC));
+    }
+    int id = reader.delivery().variableHeader().packetId();
+    MqttPeer second = connect(1, session("reader", 100));
+    assertEquals(0x8e, reader.reason(DISCONNECT));
+    MqttPublishMessage again = second.delivery();
+    assertEquals(id, again.variableHeader().packetId());
+    assertTrue(again.fixedHeader().isDup());
+    second.ack(PUBREC, id);
+    second.expect(PUBREL);
+    MqttPeer third = connect(0, session("reader", 100));
+    third.expect(PUBREL);
+    third.ack(PUBCOMP, id);
+    MqttPeer writer = connect(0, session("writer", 100));
+    writer.ack(PUBREL, 1);
+    writer.expect(PUBCOMP);
+    writer.publish("t", "next", false);
+    assertEquals("t=next", third.receive());
+    third.disconnect();
+    assertEquals(Map.of(), definitions().table("/", "mqtt-qos2"));
+  }
+
+  @Test
+  void aDelayedWillIsCancelledByAReconnectAndSentByACleanStartOrInTime() throws Exception {
+    MqttPeer watcher = guest().subscribe("will/+", 0);
+    connect(0, withWill("back", 100)).close();
+    connect(0, session("back", 1000));
+    connect(0, withWill("late", 100)).close();
+    connect(0, withWill("polite", 0)).disconnect();
+    connect(0, withWill("clean", 100)).close();
+    connect(0, session("clean", 0).cleanSession(true));
+    assertEquals("will/clean=gone", watcher.receive());
+    cluster.skip(101_000);
+    assertEquals("will/late=gone", watcher.receive());
+    guest().publish("will/end", "", false);
+    assertEquals("will/end=", watcher.receive());
+  }
+
+  @Test
+  void aSessionLastsForItsLatestIntervalAndLeavesNothing() throws Exception {
+    connect(0, session("d", 100)).subscribe("t", 1).disconnect();
+    connect(0, session("d", 1000)).disconnect();
+    assertEquals(
+        FieldValue.of(1_000_000),
+        requireNonNull(definitions().queue("/", "mqtt-subscription-dqos1"))
+            .arguments()
+            .get("x-expires"));
+    cluster.skip(500_000);
+    MqttPeer device = open(0);
+    assertTrue(device.connect(session("d", 100)));
+    device.send(
+        message("r", "old", 1)
+            .retained(true)
+            .properties(property(MqttProperties.PUBLICATION_EXPIRY_INTERVAL, 100))
+            .build());
+    device.expect(PUBACK);
+    device.disconnect();
+    assertEquals(2, definitions().all(Definition.ClientState.class).count());
+    cluster.skip(101_000);
+    Await.until(
+        "the session and the retained message have expired",
+        () ->
+            definitions().all(Definition.ClientState.class).count() + definitions().queueCount("/")
+                == 0);
+  }
+
+  @Test
+  void aSessionWhoseQueueWasDeletedIsNotPresent() throws Exception {
+    connect(0, session("d", 100)).subscribe("a", 0).subscribe("b", 1).disconnect();
+    change(new Change.Delete(Definition.Queue.key("/", "mqtt-subscription-dqos1")));
+    assertFalse(open(0).connect(session("d", 100)));
+    assertEquals(0, definitions().queueCount("/"));
+  }
+
+  @Test
+  void topicPermissionsHoldForRetainedMessagesAndWills() throws Exception {
+    guest().publish("a/secret", "1", true);
+    guest().publish("b", "2", true);
+    connect(0, withWill("d", 0).willRetain(true));
+    change(
+        new Change.Put(new Definition.TopicPermission("/", "guest", "amq.topic", "^z", "^(?!a)")));
+    connect(0, session("d", 0)).publish("z", "3", true);
+    MqttPeer reader = guest().subscribe("#", 1);
+    assertEquals(List.of("b=2", "z=3"), List.of(reader.receive(), reader.receive()));
+  }
+
+  @Test
+  void retainedMessagesArriveThroughSeveralPages() throws Exception {
+    MqttPeer writer = guest();
+    String payload = "x".repeat(30_000);
+    for (int i = 100; i < 200; i++) {
+      writer.send(message("r/" + i, payload, 0).retained(true).build());
+    }
+    writer.disconnect();
+    for (int qos = 0; qos <= 1; qos++) {
+      MqttPeer reader = guest().subscribe("r/+", qos);
+      for (int i = 100; i < 200; i++) {
+        assertEquals("r/" + i + "=" + payload, reader.receive());
+      }
+    }
+  }
+
+  @Test
+  void filtersGetExactlyTheirTopicsWhateverTheirCharacters() throws Exception {
+    Random random = new Random(70);
+    List<String> words = List.of("a", "b", "a.b", "", "*", "$s", ".", "a.*", "+", "+", "#");
+    Supplier<String> names =
+        () ->
+            random
+                .ints(1 + random.nextInt(3), 0, words.size())
+                .mapToObj(words::get)
+                .collect(Collectors.joining("/"));
+    List<String> topics =
+        Stream.generate(names).filter(MqttTopics::isTopic).distinct().limit(200).sorted().toList();
+    Map<String, MqttPeer> live = new LinkedHashMap<>();
+    for (String filter :
+        Stream.generate(names).filter(MqttTopics::isFilter).distinct().limit(80).toList()) {
+      live.put(filter, guest().subscribe(filter, 0).subscribe("$end", 0));
+    }
+    MqttPeer writer = guest();
+    for (String topic : topics) {
+      writer.publish(topic, "x", true);
+    }
+    writer.publish("$end", "", false);
+    for (var entry : live.entrySet()) {
+      String regex =
+          entry
+              .getKey()
+              .replaceAll("[.*$]", "[$0]")
+              .replaceAll("^(?=[+#])", "(?![\\$])")
+              .replace("+", "[^/]*")
+              .replace("/#", "(/.*)?")
+              .replace("#", ".*");
+      MqttPeer late = guest().subscribe(entry.getKey(), 0);
+      for (String topic : topics.stream().filter(each -> each.matches(regex)).toList()) {
+        assertEquals(topic + "=x", entry.getValue().receive(), entry.getKey());
+        assertEquals(topic + "=x", late.receive(), entry.getKey());
+      }
+      assertEquals("$end=", entry.getValue().receive(), entry.getKey());
+      late.subscribe("nothing", 0);
+    }
+  }
+
+  @Test
+  void aSubscriberThatReadsNothingHoldsUpNobodyAndLosesItsBacklog() throws Exception {
+    connect(0, session("stalled", 0)).subscribe("t", 0);
+    MqttPeer reader = guest().subscribe("t", 0);
+    MqttPeer writer = guest();
+    String payload = "x".repeat(16_000);
+    for (int i = 0; i < 1000; i++) {
+      writer.publish("t", payload, false);
+      assertEquals("t=" + payload, reader.receive());
+    }
+    Await.until(
+        "the backlog is dropped",
+        () ->
+            cluster.server(0).broker().shards().stats().join().values().stream()
+                .allMatch(stats -> stats.ready() <= 200));
+  }
+
+  @Test
+  void packetsMayBeSplitOrLargeAndTakeEffectAfterTheSocketHasClosed() throws Exception {
+    MqttPeer reader = guest().subscribe("t", 1);
+    MqttPeer writer = open(0);
+    for (byte one : writer.encode(session("w".repeat(200), 0).build())) {
+      writer.send(new byte[] {one});
+    }
+    String large = "x".repeat(3_000_000);
+    writer.send(message("t", large, 0).build());
+    writer.send(message("t", "last", 0).build());
+    writer.endOutput();
+    assertEquals("t=" + large, reader.receive());
+    assertEquals("t=last", reader.receive());
+  }
+
+  @Test
+  void anOversizedPacketOrAMissingLoginClosesTheConnection() throws Exception {
+    MqttPeer silent = open(0);
+    MqttPeer early = open(0);
+    early.send(HexFormat.of().parseHex("10808010"));
+    assertThrows(EOFException.class, early::next);
+    MqttPeer large = guest();
+    large.send(HexFormat.of().parseHex("30ffffff7f"));
+    assertEquals(0x95, large.reason(DISCONNECT));
+    cluster.skip(61_000);
+    assertThrows(EOFException.class, silent::next);
+  }
+
+  @Test
+  void damagedPacketsCloseOnlyTheirConnection() throws Exception {
+    MqttPeer bystander = guest().subscribe("$calm", 1);
+    for (int seed = 0; seed < 400; seed++) {
+      Random random = new Random(seed);
+      try (MqttPeer peer = open(0)) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        Stream.of(
+                withWill("f", 0)
+                    .cleanSession(true)
+                    .protocolVersion(MqttVersion.values()[seed % 3])
+                    .build(),
+                MqttMessageBuilders.subscribe()
+                    .messageId(2)
+                    .addSubscription(MqttQoS.EXACTLY_ONCE, "a/#")
+                    .build(),
+                message("a/b", "x", 2)
+                    .retained(true)
+                    .properties(property(MqttProperties.TOPIC_ALIAS, 1))
+                    .build(),
+                MqttPackets.ack(PUBREL, 1, ReasonCode.SUCCESS),
+                MqttMessageBuilders.unsubscribe().messageId(3).addTopicFilter("a/#").build())
+            .forEach(packet -> out.writeBytes(peer.encode(packet)));
+        byte[] bytes = out.toByteArray();
+        bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
+        peer.send(bytes);
+        peer.endOutput();
+        peer.awaitClose();
+      }
+    }
+    guest().publish("$calm", "x", false);
+    assertEquals("$calm=x", bystander.receive());
+    Await.until(
+        "only two sessions are held",
+        () ->
+            definitions().table("/", SessionId.TABLE).values().stream()
+                    .filter(state -> SessionRecord.of(state).incarnation() != 0)
+                    .count()
+                == 2);
+  }
+}
