@@ -204,6 +204,8 @@ class ArchitectureTest {
                         .or(resideInAnyPackage("picocli..", "gg.jte.."))),
             "server.ops",
             "picocli.CommandLine parser;"),
+        forbid("no front end imports another", "server.mqtt", "server.amqp.connection"),
+        forbid("no front end imports another", "server.stomp", "server.amqp.connection"),
         forbid("the copier is only a client", "server.copy", "server.kafka"),
         forbid("the balancer is only a client", "server.balance", "server.kafka"),
         forbid("the registry is only a client of the broker", "server.schemas", "server.kafka"),
