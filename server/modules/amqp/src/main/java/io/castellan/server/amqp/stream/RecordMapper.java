@@ -12,12 +12,14 @@ import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.message.Origin;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,9 +34,11 @@ final class RecordMapper {
   static final String OFFSET = "x-stream-offset";
   static final String PARTITION = "x-kafka-partition";
   static final String LONG_KEY = "x-kafka-key";
+  static final String PUBLISH_ID = "x-publish-id";
 
   private static final String PREFIX = "amqp.";
   private static final String EXCHANGE = "exchange";
+  private static final String ROUTING_KEY = "routing-key";
   private static final String ESCAPED = PREFIX + "header.";
   private static final String TYPE = "type.";
 
@@ -44,14 +48,30 @@ final class RecordMapper {
   /** The properties must fit one frame, of 128 KiB by default, with the offset and partition. */
   private static final int MAX_PROPERTY_BYTES = 131_072 - 80;
 
+  /** The length of MQTT's longest topic. */
+  private static final int MAX_ROUTING_KEY_BYTES = 65_535;
+
   private RecordMapper() {}
 
-  /** Returns the headers of a message's record. Its key is the routing key, its value the body. */
+  /** Returns the key of a message's record: its MQTT topic, or else its routing key. */
+  static byte[] key(Message message) {
+    Origin origin = message.origin();
+    return bytes(origin == null ? message.routingKey() : origin.topic());
+  }
+
+  /** Returns the headers of a message's record. Its value is the body. */
   static List<RecordHeader> headers(Message message) {
     List<RecordHeader> out = new ArrayList<>();
     BasicProperties properties = message.parseProperties();
-    if (properties.headers() != null) {
-      properties.headers().without(OFFSET).entries().forEach((k, v) -> addHeader(out, k, v));
+    FieldTable headers = requireNonNullElse(properties.headers(), FieldTable.EMPTY);
+    Origin origin = message.origin();
+    if (origin != null && origin.publishId() != 0) {
+      headers =
+          headers.with(PUBLISH_ID, FieldValue.of(HexFormat.of().toHexDigits(origin.publishId())));
+    }
+    headers.without(OFFSET).entries().forEach((k, v) -> addHeader(out, k, v));
+    if (origin != null || ShortString.length(message.routingKey()) > ShortString.MAX_LENGTH) {
+      add(out, ROUTING_KEY, message.routingKey());
     }
     add(out, EXCHANGE, message.exchange());
     add(out, "content-type", properties.contentType());
@@ -120,6 +140,11 @@ final class RecordMapper {
     String routingKey = text(key);
     if (key != null && routingKey == null) {
       others.put(LONG_KEY, key);
+    }
+    byte[] routed = own.get(ROUTING_KEY);
+    if (routed != null && routed.length <= MAX_ROUTING_KEY_BYTES) {
+      routingKey =
+          routed.length > ShortString.MAX_LENGTH ? new String(routed, UTF_8) : text(routed);
     }
     Long ttlMs = number(own.get("expiration"), 0, Arguments.MAX_TTL_MS);
     BasicProperties properties = properties(own, record.timestamp(), ttlMs != null);
@@ -227,9 +252,13 @@ final class RecordMapper {
     return number != null && number >= min && number <= max ? number : null;
   }
 
-  /** Returns the bytes of a short string, which need not be UTF-8. */
+  /** Returns the bytes of a text. Those of a short string need not be UTF-8. */
   static byte[] bytes(String text) {
-    ByteBuf buffer = Unpooled.buffer(1 + ShortString.length(text));
+    int length = ShortString.length(text);
+    if (length > ShortString.MAX_LENGTH) {
+      return text.getBytes(UTF_8);
+    }
+    ByteBuf buffer = Unpooled.buffer(1 + length);
     ShortString.write(buffer, text);
     return ByteBufUtil.getBytes(buffer.skipBytes(1));
   }

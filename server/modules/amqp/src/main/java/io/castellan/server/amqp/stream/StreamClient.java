@@ -72,9 +72,7 @@ final class StreamClient implements QueueClient {
       }
       int partitions = broker.cluster().partitions(link.topic()).size();
       int partition =
-          partitions <= 1
-              ? 0
-              : KeyPartitioner.partitionOf(RecordMapper.bytes(message.routingKey()), partitions);
+          partitions <= 1 ? 0 : KeyPartitioner.partitionOf(RecordMapper.key(message), partitions);
       writers
           .computeIfAbsent(
               new WriterKey(queue.id(), partition),

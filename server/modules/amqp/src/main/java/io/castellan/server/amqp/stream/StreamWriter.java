@@ -123,7 +123,7 @@ final class StreamWriter {
       }
       builder.append(
           next.timestampMs,
-          RecordMapper.bytes(message.routingKey()),
+          RecordMapper.key(message),
           message.body(),
           RecordMapper.headers(message));
     }

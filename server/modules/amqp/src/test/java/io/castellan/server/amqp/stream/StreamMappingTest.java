@@ -13,6 +13,7 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.message.Origin;
 import io.netty.buffer.Unpooled;
 import java.math.BigDecimal;
 import java.util.HashSet;
@@ -136,6 +137,46 @@ class StreamMappingTest {
         read.parseProperties());
     assertEquals("queue", read.routingKey());
     assertEquals(0, read.body().length);
+  }
+
+  @Test
+  void aDevicesMessageIsKeyedByItsTopicAndKeepsItsRoutingKey() throws Exception {
+    for (String level : List.of("", "a", "é".repeat(200), "k".repeat(65_530))) {
+      for (long id : List.of(0L, -2L)) {
+        Origin origin = new Origin("v1.0/" + level, new byte[0], id);
+        Message sent =
+            new Message(
+                "amq.topic",
+                "v1/0." + level,
+                List.of(),
+                BasicProperties.EMPTY.toBytes(),
+                new byte[0],
+                true,
+                -1,
+                Message.NO_TTL,
+                false,
+                false,
+                origin);
+
+        Message read = read(RecordMapper.key(sent), null, RecordMapper.headers(sent));
+
+        assertEquals(origin.topic(), new String(RecordMapper.key(sent), UTF_8));
+        assertEquals(sent.routingKey(), read.routingKey());
+        assertEquals(
+            id == 0 ? null : FieldValue.of("fffffffffffffffe"), read.headers().get("x-publish-id"));
+      }
+    }
+  }
+
+  @Test
+  void aLongRoutingKeyIsKeptWhole() throws Exception {
+    String key = "é".repeat(128);
+    Message sent = Message.of("logs", key, BasicProperties.EMPTY, new byte[0]);
+
+    Message read = read(RecordMapper.key(sent), null, RecordMapper.headers(sent));
+
+    assertEquals(key, read.routingKey());
+    assertEquals(FieldValue.of(key), read.headers().get("x-kafka-key"));
   }
 
   private static RecordHeader header(String name, String value) {
