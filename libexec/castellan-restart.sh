@@ -17,7 +17,7 @@ option_name() {
   case $1 in
     --override) name="--override ${2%%=*}" ;;
     --override=*) name=${1#*=} name="--override ${name%%=*}" length=1 ;;
-    --amqp | --schema-registry | --from-env | --*=*) length=1 ;;
+    --amqp | --mqtt | --stomp | --schema-registry | --from-env | --*=*) length=1 ;;
   esac
 }
 
@@ -154,7 +154,7 @@ use_given_options() {
   for word in "${server_words[@]}"; do # From ps, an option and its value are one word.
     option_name "${word%% *}" "${word#* }"
     case $name in
-      "--override "* | --amqp | --rabbitmq-conf | --schema-registry | --schema-registry-properties)
+      "--override "* | --amqp | --mqtt | --stomp | --rabbitmq-conf | --schema-registry | --schema-registry-properties)
         [[ " ${overrides[*]:-} " == *" $name"[\ =]* ]] || missing+=", $name"
         ;;
     esac

@@ -36,7 +36,7 @@ read_options() {
       --node) node=$value ;;
       --all) all=yes ;;
       --execute) execute=(--execute) ;;
-      --amqp | --schema-registry) overrides+=("$option") ;;
+      --amqp | --mqtt | --stomp | --schema-registry) overrides+=("$option") ;;
       --rabbitmq-conf | --schema-registry-properties) overrides+=("$option" "$(absolute_path "$value")") ;;
       --override) overrides+=(--override "$value") ;;
       *) wrong "unknown option $option. See castellan $command --help" ;;

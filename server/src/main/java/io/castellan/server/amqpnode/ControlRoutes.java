@@ -227,6 +227,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
     return Map.of(
         "file", config.enabledPluginsFile().toAbsolutePath().toString(),
         "enabled", Plugins.read(config.enabledPluginsFile()),
+        "fixed", Plugins.fixed(config.environment()),
         "running", runningPlugins(control.app()));
   }
 
@@ -242,6 +243,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
       Set<String> enabled =
           Plugins.withDependencies(Plugins.read(control.config().enabledPluginsFile()));
       enabled.removeIf(plugin -> !Plugins.isSupported(plugin));
+      enabled.addAll(Plugins.fixed(control.config().environment()));
       app.setPlugins(enabled);
     }
     Set<String> after = runningPlugins(app);

@@ -41,7 +41,7 @@ final class NodeSettings {
           "castellan\\.(version|(log|metrics|sample|default|console\\.default)\\..*|\\w+File|daemon\\.(home|zooCfg|serverProperties|pidFile))|(io\\.netty|java|jdk|file|log4j2?|logback|com\\.sun\\.management|kafka\\.logs|zookeeper\\.log)\\..*");
   private static final Pattern PUBLIC_AMQP_KEY =
       Pattern.compile(
-          "(?!.*(pass|secret|token|\\.key$))((listeners|ssl_options|tcp_listen_options|log|prometheus|distribution|definitions|loopback_users|auth_mechanisms|auth_backends|vm_memory_high_watermark|disk_free_limit|management\\.(tcp|ssl|path_prefix)|cluster_formation\\.(classic_config|dns|peer_discovery_backend))(\\..*)?|cluster_(name|partition_handling)|default_(user|vhost|queue_type)|heartbeat|port|load_definitions|[a-z_.]+_(max|size|timeout|interval|limit|ip))");
+          "(?!.*(pass|secret|token|\\.key$))((listeners|(web_)?(mqtt|stomp)|ssl_options|tcp_listen_options|log|prometheus|distribution|definitions|loopback_users|auth_mechanisms|auth_backends|vm_memory_high_watermark|disk_free_limit|management\\.(tcp|ssl|path_prefix)|cluster_formation\\.(classic_config|dns|peer_discovery_backend))(\\..*)?|cluster_(name|partition_handling)|default_(user|vhost|queue_type)|heartbeat|port|load_definitions|[a-z_.]+_(max|size|timeout|interval|limit|ip))");
   private static final Pattern OWN_VARIABLE =
       Pattern.compile(
           "(CASTELLAN|KAFKA(_CFG)?|ZOO(KEEPER)?|RABBITMQ|SCHEMA_REGISTRY|JAVA|JDK|JMX|LOG)_(\\w+)");
@@ -272,12 +272,16 @@ final class NodeSettings {
                 .collect(Collectors.joining())));
   }
 
+  private boolean isTurnedOn(String protocol) {
+    return node.arguments().contains("--" + protocol)
+        || Boolean.parseBoolean(get("castellan." + protocol + ".enable"));
+  }
+
   private void readAmqp() {
     Path main = file(LocalNode.RABBITMQ_CONF, "castellan.amqp.config.file");
     if (main == null
         && !node.isAmqpOnly()
-        && !node.arguments().contains("--amqp")
-        && !Boolean.parseBoolean(get("castellan.amqp.enable"))) {
+        && Stream.of("amqp", "mqtt", "stomp").noneMatch(this::isTurnedOn)) {
       return;
     }
     read(main, this::readAmqpFile); // Also if it is invalid.

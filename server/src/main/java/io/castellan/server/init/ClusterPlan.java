@@ -31,7 +31,9 @@ record ClusterPlan(
     String admin,
     String nodePassword,
     String amqpPassword,
-    String amqpCookie) {
+    String amqpCookie,
+    boolean mqtt,
+    boolean stomp) {
   static final String FILE = "private/cluster.properties";
 
   private static final String VERSION = "1";
@@ -67,7 +69,9 @@ record ClusterPlan(
           required(entries, "admin"),
           required(entries, "node.password"),
           required(entries, "amqp.password"),
-          required(entries, "amqp.cookie"));
+          required(entries, "amqp.cookie"),
+          Boolean.parseBoolean(entries.get("mqtt")),
+          Boolean.parseBoolean(entries.get("stomp")));
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
           file.getParent() + " is damaged (" + e.getMessage() + "). Restore it from a copy");
@@ -102,7 +106,9 @@ record ClusterPlan(
                     "amqp.password",
                     amqpPassword,
                     "amqp.cookie",
-                    amqpCookie)));
+                    amqpCookie)))
+        + (mqtt ? "mqtt=true\n" : "")
+        + (stomp ? "stomp=true\n" : "");
   }
 
   boolean hasAmqp() {

@@ -44,7 +44,11 @@ final class ConfigTemplates {
         """
             .formatted(scramLogin(NODE_USER, plan.nodePassword())));
     if (plan.hasAmqp()) {
-      files.put("rabbitmq.conf", amqp(node));
+      files.put(
+          "rabbitmq.conf",
+          amqp(node)
+              + (plan.mqtt() ? plugin("mqtt", node, Port.MQTT, Port.WEB_MQTT) : "")
+              + (plan.stomp() ? plugin("stomp", node, Port.STOMP, Port.WEB_STOMP) : ""));
       files.put(
           "rabbitmq-env.conf",
           """
@@ -205,7 +209,9 @@ final class ConfigTemplates {
         + (plan.hasAmqp()
             ? "\ncastellan.amqp.enable=true\ncastellan.amqp.config.file=rabbitmq.conf\ncastellan.amqp.node.name=%s\n"
                 .formatted(node.amqpName())
-            : "");
+            : "")
+        + (plan.mqtt() ? "castellan.mqtt.enable=true\n" : "")
+        + (plan.stomp() ? "castellan.stomp.enable=true\n" : "");
   }
 
   private String amqp(PlannedNode node) {
@@ -236,6 +242,19 @@ final class ConfigTemplates {
             node.address(Port.MANAGEMENT).port(),
             plan.admin(),
             plan.amqpPassword());
+  }
+
+  private static String plugin(String protocol, PlannedNode node, Port tcp, Port web) {
+    return """
+
+        %1$s.listeners.tcp = none
+        %1$s.listeners.ssl.default = %2$s
+        web_%1$s.tcp.listener = none
+        web_%1$s.ssl.port = %3$s
+        web_%1$s.ssl.certfile = $(CASTELLAN_CONF_DIR)/node.pem
+        web_%1$s.ssl.keyfile = $(CASTELLAN_CONF_DIR)/node.pem
+        """
+        .formatted(protocol, node.address(tcp).port(), node.address(web).port());
   }
 
   private String urls(Port port) {

@@ -26,6 +26,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -99,6 +100,16 @@ public final class InitCommand implements CommandAction {
   private boolean amqp;
 
   @Option(
+      names = "--mqtt",
+      description = "Also serve MQTT, over TLS and secure WebSocket. Implies --amqp.")
+  private boolean mqtt;
+
+  @Option(
+      names = "--stomp",
+      description = "Also serve STOMP, over TLS and secure WebSocket. Implies --amqp.")
+  private boolean stomp;
+
+  @Option(
       names = "--admin",
       paramLabel = "NAME",
       description = "The administrator's user name (default: admin).")
@@ -143,7 +154,7 @@ public final class InitCommand implements CommandAction {
           "Give one of --hosts, --add and --renew. See castellan init --help");
     }
     if (hosts.isEmpty()
-        && (amqp
+        && (hasAmqp()
             || noProfile
             || Stream.of(controllers, portOffset, dataDir, admin, profile, authorityFile)
                 .anyMatch(Objects::nonNull))) {
@@ -216,7 +227,7 @@ public final class InitCommand implements CommandAction {
     files.add("admin.password", password + "\n");
     files.add("admin.properties", PropertiesEscapes.format(client));
     files.add("admin-kcat.conf", templates.librdkafka(password, directory.resolve(AUTHORITIES)));
-    if (amqp) {
+    if (plan.hasAmqp()) {
       files.add("admin-amqp.password", plan.amqpPassword() + "\n");
     }
     files.write();
@@ -244,7 +255,11 @@ public final class InitCommand implements CommandAction {
         certificates.identities(
             renew
                 ? plan.nodes()
-                : planNodes(added, plan.nodes(), plan.portOffset(), plan.hasAmqp()),
+                : planNodes(
+                    added,
+                    plan.nodes(),
+                    plan.portOffset(),
+                    Port.used(plan.hasAmqp(), plan.mqtt(), plan.stomp())),
             certificates.areGiven() ? null : certificates.readIssuer(directory.resolve(ISSUER)),
             authorities);
     String renewal = freeRenewalName();
@@ -264,9 +279,14 @@ public final class InitCommand implements CommandAction {
     report.expiry(identities.values(), authorities);
   }
 
+  private boolean hasAmqp() {
+    return amqp || mqtt || stomp;
+  }
+
   private ClusterPlan newPlan() {
     int offset = Objects.requireNonNullElse(portOffset, 0);
-    List<PlannedNode> nodes = planNodes(hosts, List.of(), offset, amqp);
+    List<PlannedNode> nodes =
+        planNodes(hosts, List.of(), offset, Port.used(hasAmqp(), mqtt, stomp));
     return new ClusterPlan(
         UuidGenerator.next().toString(),
         nodes,
@@ -276,14 +296,16 @@ public final class InitCommand implements CommandAction {
         Objects.toString(dataDir, ""),
         Objects.requireNonNullElse(admin, "admin"),
         newPassword(),
-        amqp ? newPassword() : "",
-        amqp ? newPassword() : "");
+        hasAmqp() ? newPassword() : "",
+        hasAmqp() ? newPassword() : "",
+        mqtt,
+        stomp);
   }
 
   private static List<PlannedNode> planNodes(
-      List<String> hosts, List<PlannedNode> existing, int offset, boolean amqp) {
+      List<String> hosts, List<PlannedNode> existing, int offset, Set<Port> ports) {
     List<PlannedNode> all = new ArrayList<>(existing);
-    hosts.forEach(host -> all.add(PlannedNode.next(host.strip(), all, offset, amqp)));
+    hosts.forEach(host -> all.add(PlannedNode.next(host.strip(), all, offset, ports)));
     return all.subList(existing.size(), all.size());
   }
 

@@ -41,6 +41,12 @@ final class InitReport {
       terminal.print(
           "For amqps://%s and %s, it is in admin-amqp.password."
               .formatted(first.address(Port.AMQP), first.url(Port.MANAGEMENT)));
+      if (plan.mqtt()) {
+        terminal.print("MQTT on " + first.address(Port.MQTT) + " has AMQP's users.");
+      }
+      if (plan.stomp()) {
+        terminal.print("STOMP on " + first.address(Port.STOMP) + " has AMQP's users.");
+      }
     }
     terminal.print("Keep private/ secret. You need it to add nodes and to renew certificates.");
   }

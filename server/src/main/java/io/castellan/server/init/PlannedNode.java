@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * A node's id and addresses.
@@ -21,12 +22,27 @@ record PlannedNode(int id, String host, int offset) {
     REGISTRY(8081),
     AMQP(5671),
     MANAGEMENT(15671),
-    AMQP_TOOLS(25672);
+    AMQP_TOOLS(25672),
+    MQTT(8883),
+    WEB_MQTT(15676),
+    STOMP(61614),
+    WEB_STOMP(15673);
 
     final int standard;
 
     Port(int standard) {
       this.standard = standard;
+    }
+
+    static Set<Port> used(boolean amqp, boolean mqtt, boolean stomp) {
+      Set<Port> ports = EnumSet.range(KAFKA, amqp ? AMQP_TOOLS : REGISTRY);
+      if (mqtt) {
+        ports.addAll(List.of(MQTT, WEB_MQTT));
+      }
+      if (stomp) {
+        ports.addAll(List.of(STOMP, WEB_STOMP));
+      }
+      return ports;
     }
   }
 
@@ -36,7 +52,7 @@ record PlannedNode(int id, String host, int offset) {
   private static final String LABEL = "\\w([\\w-]{0,61}\\w)?";
 
   /** Plans the node after {@code others}, from a host that may name its Kafka port. */
-  static PlannedNode next(String text, List<PlannedNode> others, int portOffset, boolean amqp) {
+  static PlannedNode next(String text, List<PlannedNode> others, int portOffset, Set<Port> used) {
     int id = others.stream().mapToInt(PlannedNode::id).max().orElse(0) + 1;
     PlannedNode given = parse(id, text);
     List<PlannedNode> neighbors = others.stream().filter(given::sharesMachine).toList();
@@ -48,14 +64,14 @@ record PlannedNode(int id, String host, int offset) {
     boolean hasPort = text.matches("(\\[.*]|[^:]*):[^:]*");
     PlannedNode node =
         hasPort ? given : new PlannedNode(id, given.host, portOffset + STEP * neighbors.size());
-    for (int port : node.ports(amqp)) {
+    for (int port : node.ports(used)) {
       if (port < 1024 || port > 65_535) {
         throw new ConfigException(
             "Node %s would need the port %s, which is not from 1024 to 65535. Change its port or --port-offset"
                 .formatted(id, port));
       }
       for (PlannedNode other : neighbors) {
-        if (other.ports(amqp).contains(port)) {
+        if (other.ports(used).contains(port)) {
           throw new ConfigException(
               "Nodes %s and %s would both use the port %s of %s. Give them ports that are %s apart"
                   .formatted(other.id, id, port, node.host, STEP));
@@ -117,9 +133,7 @@ record PlannedNode(int id, String host, int offset) {
     return host.equals(other.host) || (isLocal() && other.isLocal());
   }
 
-  private List<Integer> ports(boolean amqp) {
-    return EnumSet.range(Port.KAFKA, amqp ? Port.AMQP_TOOLS : Port.REGISTRY).stream()
-        .map(port -> port.standard + offset)
-        .toList();
+  private List<Integer> ports(Set<Port> used) {
+    return used.stream().map(port -> port.standard + offset).toList();
   }
 }

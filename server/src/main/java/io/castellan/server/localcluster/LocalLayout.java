@@ -23,10 +23,13 @@ public record LocalLayout(
     boolean kraft,
     boolean registry,
     boolean amqp,
+    boolean mqtt,
+    boolean stomp,
     @Nullable Path rabbitmqConf) {
 
   /** The ports of the first server. Each further server has the next ones. */
   enum Port {
+    MQTT(1883),
     ZOOKEEPER(2181),
     QUORUM(2888),
     ELECTION(3888),
@@ -36,7 +39,11 @@ public record LocalLayout(
     BROKER(9092),
     CONTROLLER(9192),
     MANAGEMENT(15672),
-    PROMETHEUS(15692);
+    PROMETHEUS(15692),
+    // RabbitMQ's ports for WebSocket are the management ports of the third and fourth server.
+    WEB_MQTT(15711),
+    WEB_STOMP(15721),
+    STOMP(61613);
 
     private final int first;
 
@@ -56,16 +63,20 @@ public record LocalLayout(
     String kind = words.next();
     boolean brokers = kind.equals("--cluster");
     int count = number(kind, words.next(), 1, 9);
-    boolean amqp = arguments.contains("--amqp") || arguments.contains("--rabbitmq-conf");
+    boolean mqtt = arguments.contains("--mqtt");
+    boolean stomp = arguments.contains("--stomp");
+    boolean amqp =
+        mqtt || stomp || arguments.contains("--amqp") || arguments.contains("--rabbitmq-conf");
     int offset = 0;
     int node = 0;
     Path conf = null;
     while (words.hasNext()) {
       String option = words.next();
       switch (option) {
-        case "--port-offset" -> offset = number(option, words.next(), 0, amqp ? 49_000 : 50_000);
+        case "--port-offset" ->
+            offset = number(option, words.next(), 0, stomp ? 3900 : amqp ? 49_000 : 50_000);
         case "--node" -> node = number(option, words.next(), 1, count);
-        case "--kraft", "--amqp", "--schema-registry", "--rabbitmq-conf" -> {
+        case "--kraft", "--amqp", "--mqtt", "--stomp", "--schema-registry", "--rabbitmq-conf" -> {
           if (!brokers) {
             throw new ConfigException(
                 option + " needs brokers. Use --cluster in place of --ensemble");
@@ -76,7 +87,7 @@ public record LocalLayout(
         }
         default ->
             throw new ConfigException(
-                "%s cannot be used with %s. The only other options are --port-offset, --node, --kraft, --amqp, --rabbitmq-conf and --schema-registry"
+                "%s cannot be used with %s. The only other options are --port-offset, --node, --kraft, --amqp, --mqtt, --stomp, --rabbitmq-conf and --schema-registry"
                     .formatted(option, kind));
       }
     }
@@ -91,6 +102,8 @@ public record LocalLayout(
         arguments.contains("--kraft"),
         arguments.contains("--schema-registry"),
         amqp,
+        mqtt,
+        stomp,
         conf);
   }
 
@@ -125,6 +138,12 @@ public record LocalLayout(
     }
     if (amqp) {
       ports.add(Port.AMQP);
+    }
+    if (mqtt) {
+      ports.addAll(List.of(Port.MQTT, Port.WEB_MQTT));
+    }
+    if (stomp) {
+      ports.addAll(List.of(Port.STOMP, Port.WEB_STOMP));
     }
     if (registry) {
       ports.add(Port.REGISTRY);

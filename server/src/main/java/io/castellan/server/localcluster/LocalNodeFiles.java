@@ -84,6 +84,12 @@ record LocalNodeFiles(LocalLayout layout, int id) {
       lines.add("castellan.amqp.config.file=" + file("rabbitmq.conf"));
       lines.add("castellan.amqp.node.name=" + layout.amqpNode(id));
     }
+    if (layout.mqtt()) {
+      lines.add("castellan.mqtt.enable=true");
+    }
+    if (layout.stomp()) {
+      lines.add("castellan.stomp.enable=true");
+    }
     if (layout.registry()) {
       lines.add("castellan.schema.registry.listener=" + layout.address(Port.REGISTRY, id));
     }
@@ -108,6 +114,12 @@ record LocalNodeFiles(LocalLayout layout, int id) {
     lines.add("listeners.tcp.default = " + layout.port(Port.AMQP, id));
     lines.add("management.tcp.port = " + layout.port(Port.MANAGEMENT, id));
     lines.add("prometheus.tcp.port = " + layout.port(Port.PROMETHEUS, id));
+    // Also without the options, because enabled_plugins can turn these on.
+    lines.add("mqtt.listeners.tcp.default = " + layout.port(Port.MQTT, id));
+    lines.add("web_mqtt.tcp.port = " + layout.port(Port.WEB_MQTT, id));
+    int stomp = layout.port(Port.STOMP, id);
+    lines.add("stomp.listeners.tcp.default = " + (stomp > 65_535 ? 0 : stomp));
+    lines.add("web_stomp.tcp.port = " + layout.port(Port.WEB_STOMP, id));
     // The tools look the port up by the node's name.
     lines.add("distribution.listener.port_range.min = 0");
     return lines;

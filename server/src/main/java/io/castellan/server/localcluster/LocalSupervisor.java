@@ -160,12 +160,19 @@ public final class LocalSupervisor {
             : "ZooKeeper on " + layout.address(Port.ZOOKEEPER, id))
         + (layout.brokers() ? ", broker on " + layout.address(Port.BROKER, id) : "")
         + (layout.amqp() ? ", AMQP on " + layout.address(Port.AMQP, id) : "")
+        + (layout.mqtt() ? describe(Port.MQTT, Port.WEB_MQTT, id) : "")
+        + (layout.stomp() ? describe(Port.STOMP, Port.WEB_STOMP, id) : "")
         + (layout.registry() ? ", schema registry on " + layout.address(Port.REGISTRY, id) : "")
         + (isInUse(Port.CONSOLE, id)
             ? ", no console, because port " + layout.port(Port.CONSOLE, id) + " is in use"
             : ", console http://" + layout.address(Port.CONSOLE, id) + "/")
         + ", log "
         + layout.file(id, "castellan.log").toAbsolutePath();
+  }
+
+  private String describe(Port tcp, Port web, int id) {
+    return ", %s on %s (WebSocket %s)"
+        .formatted(tcp, layout.address(tcp, id), layout.port(web, id));
   }
 
   /** Waits until every server has a quorum and is in sync. Returns false if stopped before. */

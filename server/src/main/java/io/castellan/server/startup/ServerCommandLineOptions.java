@@ -30,8 +30,9 @@ public record ServerCommandLineOptions(
 
   /**
    * Parses {@code [--zoo-cfg FILE] [--server-properties FILE] [--from-env] [--port-offset N]
-   * [--amqp] [--rabbitmq-conf FILE] [--schema-registry] [--schema-registry-properties FILE]
-   * [--override key=value]…}. The options for AMQP and the registry become overrides.
+   * [--amqp] [--mqtt] [--stomp] [--rabbitmq-conf FILE] [--schema-registry]
+   * [--schema-registry-properties FILE] [--override key=value]…}. The options for AMQP and the
+   * registry become overrides.
    *
    * @throws ConfigException naming the invalid argument
    */
@@ -55,6 +56,11 @@ public record ServerCommandLineOptions(
       }
       if (option.equals("--amqp")) {
         overrides.add(ServerConfig.AMQP_ENABLE + "=true");
+        continue;
+      }
+      if (option.equals("--mqtt") || option.equals("--stomp")) {
+        overrides.add(ServerConfig.AMQP_ENABLE + "=true");
+        overrides.add(ServerConfig.enableKey(option.substring(2)) + "=true");
         continue;
       }
       if (option.equals("--schema-registry")) {

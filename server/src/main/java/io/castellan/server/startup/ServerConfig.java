@@ -1,6 +1,7 @@
 package io.castellan.server.startup;
 
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
@@ -130,7 +131,7 @@ public record ServerConfig(
   }
 
   /**
-   * Adds the AMQP config if {@code castellan.amqp.enable} is set for the broker.
+   * Adds the AMQP config if the broker has AMQP, MQTT or STOMP turned on.
    *
    * @param readsEtc whether to look in /etc/rabbitmq. Outside a container, the files there may
    *     belong to a RabbitMQ on the same machine
@@ -142,12 +143,24 @@ public record ServerConfig(
 
   private ServerConfig withBrokersAmqp(
       Map<String, String> environment, PortOffset offset, boolean readsEtc) {
-    if (broker == null || !broker.settings().getBoolean(AMQP_ENABLE)) {
+    if (broker == null) {
+      return this;
+    }
+    List<String> plugins = new ArrayList<>();
+    for (String protocol : List.of("mqtt", "stomp")) {
+      if (broker.settings().getBoolean(enableKey(protocol))) {
+        plugins.add("rabbitmq_web_" + protocol); // It implies the plug-in for TCP.
+      }
+    }
+    if (plugins.isEmpty() && !broker.settings().getBoolean(AMQP_ENABLE)) {
       return this;
     }
     // Not a directory of its own, which Apache Kafka would take for a damaged partition.
     Path dataDir = broker.logs().dirs().get(0).toAbsolutePath();
     Map<String, String> variables = new HashMap<>(AmqpConfig.withOffset(environment, offset));
+    if (!plugins.isEmpty()) {
+      variables.put(Plugins.FIXED_VARIABLE, String.join(",", plugins));
+    }
     if (!readsEtc) {
       variables.put("SYS_PREFIX", dataDir.toString());
     }
@@ -236,6 +249,10 @@ public record ServerConfig(
    */
   public KeyReport kafkaReport() {
     return kraft != null ? kraft.report() : Objects.requireNonNull(broker).report();
+  }
+
+  static String enableKey(String protocol) {
+    return "castellan." + protocol + ".enable";
   }
 
   ServerConfig withWarnings(List<String> lines) {

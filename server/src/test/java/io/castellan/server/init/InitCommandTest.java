@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.commandtree.CommandRun;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KafkaClientSecurityConfig;
@@ -47,6 +48,7 @@ class InitCommandTest {
       textBlock =
           """
       localhost | localhost:9092
+      a.invalid --mqtt --stomp | a.invalid:9092
       a.invalid,B_2.invalid,192.0.2.1,2001:db8:0::1 --amqp | a.invalid:9092,b_2.invalid:9092,192.0.2.1:9092,[2001:db8::1]:9092
       ::1,[::1],127.0.0.1 --port-offset 1000 --amqp | [::1]:10092,[::1]:10192,127.0.0.1:10292
       a.invalid:19092,[2001:db8::1]:9094 --data-dir ROOT/disk --admin a@b | a.invalid:19092,[2001:db8::1]:9094
@@ -72,6 +74,26 @@ class InitCommandTest {
               .logs()
               .dirs());
     }
+  }
+
+  @Test
+  void anAddedNodeServesMqttAndStompOverTlsOnly() throws Exception {
+    succeed("--hosts localhost --mqtt --stomp");
+    succeed("--add localhost");
+
+    var arguments =
+        ServerCommandLineOptions.parse(
+            List.of("--server-properties=" + root.resolve("prod/node-2/server.properties")));
+    var amqp = Objects.requireNonNull(ServerConfig.load(arguments, Map.of(), Map.of()).amqp());
+    var listeners =
+        Plugins.PROTOCOLS.stream()
+            .filter(amqp.plugins()::contains)
+            .flatMap(name -> amqp.pluginKeys().port(name).listeners().stream())
+            .toList();
+    assertEquals(
+        List.of(8983, 15776, 61714, 15773),
+        listeners.stream().map(listener -> listener.address().getPort()).toList());
+    assertTrue(listeners.stream().allMatch(listener -> listener.tls() != null));
   }
 
   @Test
@@ -128,6 +150,8 @@ class InitCommandTest {
       --hosts a --renew | Give one of
       --renew | cluster.properties does not exist
       --add a --amqp | keep the cluster's settings
+      --add a --mqtt | keep the cluster's settings
+      --hosts a --port-offset 4000 --stomp | 65614
       --hosts a,,b | Node 2
       --hosts 0.0.0.0 | not a host name
       --hosts :: | not a host name

@@ -242,9 +242,10 @@ class SecureClusterTest {
   void noPortServesAClientWithoutALogin() throws Exception {
     for (int id = 1; id <= 3; id++) {
       Set<Integer> checked = new TreeSet<>();
-      for (Port kind : Port.values()) {
+      for (Port kind : Port.used(true, false, false)) {
         int port = port(id, kind);
         switch (kind) {
+          case MQTT, WEB_MQTT, STOMP, WEB_STOMP -> throw new AssertionError(kind + " is off");
           case KAFKA, CONTROLLER -> assertKafkaRefuses(port);
           case CONSOLE ->
               assertHttpRefuses(

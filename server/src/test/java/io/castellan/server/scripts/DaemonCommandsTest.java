@@ -148,6 +148,8 @@ class DaemonCommandsTest {
             "--server-properties",
             "../first.cfg",
             "--amqp",
+            "--mqtt",
+            "--stomp",
             "--override",
             "ssl.key.password=a secret\n*",
             "--schema-registry");
@@ -162,7 +164,9 @@ class DaemonCommandsTest {
     assertTrue(release.variables().contains("AWS_SECRET_ACCESS_KEY="));
     assertFalse(release.variables().contains("/another/state"));
     assertTrue(
-        said.contains("keeping --amqp, --override ssl.key.password, --schema-registry, "), said);
+        said.contains(
+            "keeping --amqp, --mqtt, --stomp, --override ssl.key.password, --schema-registry, "),
+        said);
     assertTrue(said.contains("CASTELLAN_OPTS") && !said.contains("secret"), said);
   }
 

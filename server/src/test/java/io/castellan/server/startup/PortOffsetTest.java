@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.config.ConfigException;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,19 @@ class PortOffsetTest {
     assertEquals(5772, amqp.listeners().get(0).address().getPort());
     assertEquals(15772, amqp.managementListeners().get(0).address().getPort());
     assertEquals("rabbit-100@localhost", amqp.nodeName());
+  }
+
+  @Test
+  void movesThePortsOfMqttAndStomp() {
+    var amqp = requireNonNull(load(SAMPLES + " --mqtt --stomp --port-offset 100").amqp()).reload();
+
+    assertTrue(amqp.plugins().containsAll(Plugins.PROTOCOLS));
+    assertTrue(amqp.plugins().contains(Plugins.MANAGEMENT));
+    assertEquals(
+        List.of(1983, 15775, 61713, 15774),
+        Plugins.PROTOCOLS.stream()
+            .map(name -> amqp.pluginKeys().port(name).listeners().get(0).address().getPort())
+            .toList());
   }
 
   @Test

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -689,7 +688,7 @@ public final class AmqpConfig {
     Optional<Setting> variable = environment.get("ENABLED_PLUGINS");
     Path file = environment.enabledPluginsFile();
     String origin = variable.map(Setting::key).orElse(file.toString());
-    Set<String> supported = new TreeSet<>();
+    Set<String> supported = Plugins.fixed(environment.variables());
     for (String name :
         Plugins.withDependencies(
             variable.map(s -> Plugins.split(s.value())).orElseGet(() -> Plugins.read(file)))) {

@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -29,6 +30,9 @@ public final class Plugins {
 
   /** The plug-ins that serve further protocols. */
   public static final List<String> PROTOCOLS = List.of(MQTT, WEB_MQTT, STOMP, WEB_STOMP);
+
+  /** Carries the plug-ins that a broker's keys turn on, whatever {@code enabled_plugins} says. */
+  public static final String FIXED_VARIABLE = "castellan.fixed.plugins";
 
   /** The one plug-in that is refused, not ignored. */
   public static final String TRUST_STORE = "rabbitmq_trust_store";
@@ -142,6 +146,11 @@ public final class Plugins {
           file + " must be one list of names, such as [rabbitmq_management,rabbitmq_prometheus].");
     }
     return split(text);
+  }
+
+  /** Returns the plug-ins of {@link #FIXED_VARIABLE}, with their dependencies. */
+  public static SortedSet<String> fixed(Map<String, String> variables) {
+    return withDependencies(split(variables.getOrDefault(FIXED_VARIABLE, "")));
   }
 
   /** Writes the file in place, because containers often mount it alone, which forbids a rename. */

@@ -53,9 +53,17 @@ final class PluginCommands {
   /**
    * The plug-ins before a change.
    *
+   * @param fixed those that the options or keys of the node's broker turn on
    * @param running null if the node was not asked or did not answer
    */
-  private record State(Path file, SortedSet<String> enabled, @Nullable List<String> running) {}
+  private record State(
+      Path file, SortedSet<String> enabled, List<String> fixed, @Nullable List<String> running) {
+    SortedSet<String> effective(Collection<String> listed) {
+      SortedSet<String> all = Plugins.withDependencies(listed);
+      all.addAll(fixed);
+      return all;
+    }
+  }
 
   private PluginCommands() {}
 
@@ -71,11 +79,12 @@ final class PluginCommands {
     if (node == null) {
       String usual = s.environment().enabledPluginsFile().toString();
       Path file = Path.of(args.option("enabled-plugins-file", usual));
-      return new State(file, Plugins.read(file), null);
+      return new State(file, Plugins.read(file), List.of(), null);
     }
     return new State(
         Path.of(node.path("file").asText()),
         new TreeSet<>(CliJson.texts(node.path("enabled"))),
+        CliJson.texts(node.path("fixed")),
         CliJson.texts(node.path("running")));
   }
 
@@ -91,7 +100,7 @@ final class PluginCommands {
     String pattern = args.size() == 0 ? ".*" : args.get(0);
     s.banner("Listing plugins with pattern \"%s\" ...", pattern);
     State state = state(s);
-    Set<String> implied = Plugins.withDependencies(state.enabled());
+    Set<String> implied = state.effective(state.enabled());
     SortedSet<String> names = supported();
     try {
       names.removeIf(Pattern.compile(pattern).asPredicate().negate());
@@ -151,6 +160,14 @@ final class PluginCommands {
     State state = state(s);
     Collection<String> names = chosen(s.args(), state.enabled());
     announce(s, "Disabling", names);
+    for (String name : state.fixed()) {
+      if (Plugins.PROTOCOLS.contains(name) && (s.args().has("all") || names.contains(name))) {
+        throw CliFailure.error(
+            CliFailure.CONFIG,
+            "%1$s is turned on by --%2$s or castellan.%2$s.enable. Start the node without it"
+                .formatted(name, name.substring(name.lastIndexOf('_') + 1)));
+      }
+    }
     // What is not supported is not running, but a misspelled name must not pass for that.
     requireKnown(names.stream().filter(name -> !state.enabled().contains(name)).toList());
     SortedSet<String> next = new TreeSet<>(state.enabled());
@@ -203,8 +220,8 @@ final class PluginCommands {
     if (!next.equals(state.enabled())) {
       write(s, state, next);
     }
-    SortedSet<String> before = Plugins.withDependencies(state.enabled());
-    SortedSet<String> after = Plugins.withDependencies(next);
+    SortedSet<String> before = state.effective(state.enabled());
+    SortedSet<String> after = state.effective(next);
     List<String> enabled = after.stream().filter(name -> !before.contains(name)).toList();
     List<String> disabled = before.stream().filter(name -> !after.contains(name)).toList();
     boolean online = state.running() != null;
@@ -259,7 +276,8 @@ final class PluginCommands {
   private static void isEnabled(CliContext s) {
     List<String> names = s.args().values();
     s.banner("Asking node %s if %s enabled...", s.node(), subject(names).toLowerCase(Locale.ROOT));
-    Set<String> enabled = Plugins.withDependencies(state(s).enabled());
+    State state = state(s);
+    Set<String> enabled = state.effective(state.enabled());
     enabled.retainAll(supported());
     List<String> missing = names.stream().filter(name -> !enabled.contains(name)).toList();
     if (!missing.isEmpty()) {

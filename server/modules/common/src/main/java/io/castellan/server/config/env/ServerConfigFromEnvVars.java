@@ -139,7 +139,12 @@ public record ServerConfigFromEnvVars(
       (runsBroker ? broker.config() : zooKeeper.config())
           .set(EnvironmentVariables.toKey(name), variables.get(name), name);
     }
-    for (String prefix : List.of("CASTELLAN_AMQP_", "CASTELLAN_SCHEMA_REGISTRY_")) {
+    for (String prefix :
+        List.of(
+            "CASTELLAN_AMQP_",
+            "CASTELLAN_MQTT_",
+            "CASTELLAN_STOMP_",
+            "CASTELLAN_SCHEMA_REGISTRY_")) {
       for (String name : runsBroker ? variables.unread(prefix) : List.<String>of()) {
         broker.config().set(EnvironmentVariables.toKey(name), variables.get(name), name);
       }
@@ -149,7 +154,7 @@ public record ServerConfigFromEnvVars(
     }
     variables.ignore(
         Pattern.compile(
-            "(CASTELLAN_AMQP|(CASTELLAN_)?SCHEMA_REGISTRY)_.+|ALLOW_.+|ZOO(KEEPER)?_(SASL_)?CLIENT_(USER|PASSWORD)"),
+            "(CASTELLAN_(AMQP|MQTT|STOMP)|(CASTELLAN_)?SCHEMA_REGISTRY)_.+|ALLOW_.+|ZOO(KEEPER)?_(SASL_)?CLIENT_(USER|PASSWORD)"),
         "this process does not run the server that it is for");
     return new ServerConfigFromEnvVars(
         runsZooKeeper ? zooKeeper.config() : null,
