@@ -1,11 +1,13 @@
 package io.castellan.server.localcluster;
 
+import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.localcluster.LocalLayout.Port;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** Writes the config files of one server of a local cluster. */
 record LocalNodeFiles(LocalLayout layout, int id) {
@@ -18,14 +20,14 @@ record LocalNodeFiles(LocalLayout layout, int id) {
     if (layout.brokers()) {
       Files.write(file("server.properties"), serverProperties());
     }
-    if (layout.amqp()) {
-      Files.write(file("rabbitmq.conf"), rabbitmqConf());
-    }
     Path conf = layout.rabbitmqConf();
     if (conf != null && Files.isRegularFile(conf.resolveSibling("enabled_plugins"))) {
       // A copy would keep the mode, and the node rewrites this file.
       Files.write(
           file("enabled_plugins"), Files.readAllBytes(conf.resolveSibling("enabled_plugins")));
+    }
+    if (layout.amqp()) {
+      Files.write(file("rabbitmq.conf"), rabbitmqConf());
     }
   }
 
@@ -114,15 +116,29 @@ record LocalNodeFiles(LocalLayout layout, int id) {
     lines.add("listeners.tcp.default = " + layout.port(Port.AMQP, id));
     lines.add("management.tcp.port = " + layout.port(Port.MANAGEMENT, id));
     lines.add("prometheus.tcp.port = " + layout.port(Port.PROMETHEUS, id));
-    // Also without the options, because enabled_plugins can turn these on.
-    lines.add("mqtt.listeners.tcp.default = " + layout.port(Port.MQTT, id));
-    lines.add("web_mqtt.tcp.port = " + layout.port(Port.WEB_MQTT, id));
-    int stomp = layout.port(Port.STOMP, id);
-    lines.add("stomp.listeners.tcp.default = " + (stomp > 65_535 ? 0 : stomp));
-    lines.add("web_stomp.tcp.port = " + layout.port(Port.WEB_STOMP, id));
+    Set<String> plugins = listedPlugins();
+    if (layout.mqtt() || plugins.contains(Plugins.MQTT)) {
+      lines.add("mqtt.listeners.tcp.default = " + layout.port(Port.MQTT, id));
+    }
+    if (layout.mqtt() || plugins.contains(Plugins.WEB_MQTT)) {
+      lines.add("web_mqtt.tcp.port = " + layout.port(Port.WEB_MQTT, id));
+    }
+    if (layout.stomp() || plugins.contains(Plugins.STOMP)) {
+      lines.add("stomp.listeners.tcp.default = " + layout.port(Port.STOMP, id));
+    }
+    if (layout.stomp() || plugins.contains(Plugins.WEB_STOMP)) {
+      lines.add("web_stomp.tcp.port = " + layout.port(Port.WEB_STOMP, id));
+    }
     // The tools look the port up by the node's name.
     lines.add("distribution.listener.port_range.min = 0");
     return lines;
+  }
+
+  /** Reads the user's list, or else the one that {@code rabbitmq-plugins} keeps with the data. */
+  private Set<String> listedPlugins() {
+    Path given = file("enabled_plugins");
+    return Plugins.withDependencies(
+        Plugins.read(Files.exists(given) ? given : file("logs/enabled_plugins")));
   }
 
   private Path file(String name) {
