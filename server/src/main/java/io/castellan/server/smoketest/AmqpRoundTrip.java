@@ -13,41 +13,29 @@ import io.castellan.server.amqp.client.AmqpEndpoint;
 import io.castellan.server.amqp.client.AmqpLink;
 import io.castellan.server.amqp.client.Subscription;
 import io.castellan.server.amqp.message.MemoryPool;
-import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Uses a durable queue, which needs the replicated logs. It expires if the connection fails. */
 final class AmqpRoundTrip implements RoundTrip {
   private static final int MAX_BYTES = 1 << 20;
   private static final int EXPIRY_MS = 60_000;
-  private static final Pattern ADDRESS = Pattern.compile("amqp(s)?://([^/@?]+)/?");
 
   private final NettyTransport transport;
   private final AmqpEndpoint server;
   private final String vhost;
-  private final Map<String, String> profile;
+  private final QueueListener listener;
 
   AmqpRoundTrip(NettyTransport transport, String uri, String vhost, Map<String, String> profile) {
-    Matcher parts = ADDRESS.matcher(uri);
-    if (!parts.matches()) {
-      throw new ConfigException(
-          "--amqp-uri must be amqp[s]://HOST:PORT. Put amqp.user and amqp.password into the profile, and use --vhost");
-    }
-    TlsContext tls =
-        parts.group(1) == null ? null : TlsContext.open(KafkaClientSecurityConfig.readTls(profile));
-    HostPort address = HostPort.parse("--amqp-uri", parts.group(2), tls == null ? 5672 : 5671);
-    this.server = new AmqpEndpoint("the server", address, tls, address.host(), 0, TIMEOUT_MS);
+    this.listener = QueueListener.parse("amqp", uri, 5672, 5671, profile);
+    HostPort address = listener.address();
+    this.server =
+        new AmqpEndpoint("the server", address, listener.tls(), address.host(), 0, TIMEOUT_MS);
     this.transport = transport;
     this.vhost = vhost;
-    this.profile = profile;
   }
 
   @Override
@@ -56,8 +44,8 @@ final class AmqpRoundTrip implements RoundTrip {
         AmqpLink.connect(transport, server, MAX_BYTES, new MemoryPool(MAX_BYTES))) {
       link.logIn(
           List.of("PLAIN", "AMQPLAIN", "EXTERNAL"),
-          profile.getOrDefault("amqp.user", "guest"),
-          profile.getOrDefault("amqp.password", "guest"),
+          listener.user(),
+          listener.password(),
           vhost,
           FieldTable.EMPTY);
       FieldTable arguments = FieldTable.EMPTY.with("x-expires", FieldValue.of(EXPIRY_MS));

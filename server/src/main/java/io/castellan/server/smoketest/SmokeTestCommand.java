@@ -48,8 +48,23 @@ public final class SmokeTestCommand implements CommandAction {
           "The AMQP listener. Its login is amqp.user and amqp.password in the profile or file")
   @Nullable String amqp;
 
-  @Option(names = "--vhost", paramLabel = "NAME", description = "AMQP's vhost (default: /)")
-  String vhost = "/";
+  @Option(
+      names = "--mqtt-uri",
+      paramLabel = "mqtt[s]://HOST:PORT",
+      description = "The MQTT listener. It has AMQP's login")
+  @Nullable String mqtt;
+
+  @Option(
+      names = "--stomp-uri",
+      paramLabel = "stomp[s]://HOST:PORT",
+      description = "The STOMP listener. It has AMQP's login")
+  @Nullable String stomp;
+
+  @Option(
+      names = "--vhost",
+      paramLabel = "NAME",
+      description = "The vhost (default: / for AMQP, and the server's choice for MQTT and STOMP)")
+  @Nullable String vhost;
 
   @Option(names = "--schema-registry", paramLabel = "URL", description = "The schema registry")
   @Nullable String registry;
@@ -104,7 +119,17 @@ public final class SmokeTestCommand implements CommandAction {
           new ZooKeeperRoundTrip(call.transport(), new ZkToolConfig(zooKeeper, profile)));
     }
     if (amqp != null) {
-      trips.put("AMQP", new AmqpRoundTrip(call.transport(), amqp, vhost, profile));
+      trips.put(
+          "AMQP", new AmqpRoundTrip(call.transport(), amqp, vhost == null ? "/" : vhost, profile));
+    }
+    if (mqtt != null) {
+      trips.put(
+          "MQTT", new MqttRoundTrip(QueueListener.parse("mqtt", mqtt, 1883, 8883, profile), vhost));
+    }
+    if (stomp != null) {
+      trips.put(
+          "STOMP",
+          new StompRoundTrip(QueueListener.parse("stomp", stomp, 61613, 61614, profile), vhost));
     }
     if (registry != null) {
       var urls = RegistryConnection.parseOption("--schema-registry", registry);
