@@ -49,6 +49,14 @@ amqp:
   # Keys of rabbitmq.conf, such as "consumer_timeout: 3600000". For a secret, write $(NAME) and set NAME in extraEnv.
   config: {}
 
+# MQTT on 1883 and over WebSocket on 15675, or with tls only on 8883 and 15676. It turns amqp on, and has its users and config.
+mqtt:
+  enabled: false
+
+# STOMP on 61613 and over WebSocket on 15674, or with tls only on 61614 and 15673. It turns amqp on, and has its users and config.
+stomp:
+  enabled: false
+
 # A schema registry with Confluent's REST API on port 8081. It has the TLS, the users and the ACLs of Kafka's clients.
 schemaRegistry:
   enabled: false
@@ -165,7 +173,7 @@ metrics:
 # [{namespaceSelector: {matchLabels: {team: shop}}}]. An empty one admits everyone.
 networkPolicy:
   enabled: false
-  # Kafka, ZooKeeper, AMQP and the schema registry. The console and this namespace's pods with the label NAME-client=true are always
+  # Kafka, ZooKeeper, AMQP, MQTT, STOMP and the schema registry. The console and this namespace's pods with the label NAME-client=true are always
   # admitted. With allowExternal=false, an empty list admits only those.
   clients: {from: []}
   allowExternal: true
@@ -315,7 +323,7 @@ backup:
 # The pod of "helm test".
 tests:
   enabled: true
-  # What it leaves out: any of zookeeper, amqp and schemaRegistry.
+  # What it leaves out: any of zookeeper, amqp, mqtt, stomp and schemaRegistry. amqp includes mqtt and stomp, which need its login.
   skip: []
   # How long it waits for a ready pod, and then repeats what fails.
   waitSeconds: 60

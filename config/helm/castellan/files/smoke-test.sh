@@ -69,5 +69,7 @@ fi
 servers=(--bootstrap-server "$(service_host):9092")
 [ -z "$ZOOKEEPER_PORT" ] || servers+=(--zookeeper "$(service_host):$ZOOKEEPER_PORT")
 [ -z "$AMQP_PORT" ] || servers+=(--amqp-uri "$(service_url amqp "$AMQP_PORT")" "--vhost=$VHOST")
+[ -z "${MQTT_PORT:-}" ] || servers+=(--mqtt-uri "$(service_url mqtt "$MQTT_PORT")")
+[ -z "${STOMP_PORT:-}" ] || servers+=(--stomp-uri "$(service_url stomp "$STOMP_PORT")")
 [ -z "$REGISTRY_PORT" ] || servers+=(--schema-registry "$(service_url http "$REGISTRY_PORT")")
 castellan smoke-test "${servers[@]}" --command-config $CONFIG --prefix $PREFIX --wait "$WAIT_SECONDS"

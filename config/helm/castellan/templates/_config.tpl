@@ -165,13 +165,28 @@ ssl_options.fail_if_no_peer_cert: {{ eq .Values.tls.clientAuth "required" }}
 listeners.tcp.default: {{ $ports.amqp }}
 management.tcp.port: {{ $ports.management }}
 {{- end }}
+{{- range include "castellan.plugins" . | fromJsonArray }}
+{{- if $.Values.tls.enabled }}
+{{ . }}.listeners.tcp: none
+{{ . }}.listeners.ssl.default: {{ get $ports . }}
+web_{{ . }}.tcp.listener: none
+web_{{ . }}.ssl.port: {{ get $ports (print "web-" .) }}
+web_{{ . }}.ssl.certfile: /run/castellan/keystore.pem
+web_{{ . }}.ssl.cacertfile: /etc/castellan/tls/ca.crt
+web_{{ . }}.ssl.verify: {{ ternary "verify_none" "verify_peer" (eq $.Values.tls.clientAuth "none") }}
+web_{{ . }}.ssl.fail_if_no_peer_cert: {{ eq $.Values.tls.clientAuth "required" }}
+{{- else }}
+{{ . }}.listeners.tcp.default: {{ get $ports . }}
+web_{{ . }}.tcp.port: {{ get $ports (print "web-" .) }}
+{{- end }}
+{{- end }}
 # Only rabbitmqctl uses this port, from inside the pod. The nodes talk through the brokers' internal listener.
 distribution.listener.interface: 127.0.0.1
 {{- end -}}
 
 {{/* The files of /etc/rabbitmq, as YAML. */}}
 {{- define "castellan.amqpFiles" -}}
-enabled_plugins: "[rabbitmq_management].\n"
+enabled_plugins: "[rabbitmq_management{{ range include "castellan.plugins" . | fromJsonArray }},rabbitmq_{{ . }},rabbitmq_web_{{ . }}{{ end }}].\n"
 rabbitmq.conf: |
   {{- range $key, $value := mergeOverwrite (deepCopy (.Values.amqp.config | default dict)) (include "castellan.managedAmqpConfig" . | fromYaml) }}
   {{ $key }} = '{{ include "castellan.configValue" $value }}'
@@ -235,7 +250,7 @@ rabbitmq.conf: |
 - name: KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
   value: {{ include "castellan.configValue" $value | quote }}
 {{- end }}
-{{- if (.Values.amqp).enabled }}
+{{- if include "castellan.amqpPorts" . }}
 - name: CASTELLAN_AMQP_ENABLE
   value: "true"
 - name: RABBITMQ_NODENAME

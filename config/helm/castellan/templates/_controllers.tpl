@@ -39,7 +39,7 @@ Includes a template once for each StatefulSet. Takes a list of the root context 
 
 {{/* Turns a copy of the values into those of the controllers. */}}
 {{- define "castellan.applyControllerValues" -}}
-{{- range list "amqp" "schemaRegistry" "external" }}{{ $_ := set $ . (dict "enabled" false) }}{{ end -}}
+{{- range list "amqp" "mqtt" "stomp" "schemaRegistry" "external" }}{{ $_ := set $ . (dict "enabled" false) }}{{ end -}}
 {{- /* These select the brokers by their labels. */ -}}
 {{- range list "affinity" "topologySpreadConstraints" }}{{ $_ := unset $ . }}{{ end -}}
 {{- $_ := set .sasl "existingSecret" "" -}}

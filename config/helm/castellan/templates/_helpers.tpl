@@ -88,11 +88,27 @@ metadata:
 {{- end -}}
 {{- end -}}
 
-{{/* The ports of AMQP by their names, as YAML. */}}
+{{/* Those of mqtt and stomp that are on, as a JSON list. */}}
+{{- define "castellan.plugins" -}}
+{{- $on := list -}}
+{{- range list "mqtt" "stomp" }}{{ if dig "enabled" false (index $.Values . | default dict) }}{{ $on = append $on . }}{{ end }}{{ end -}}
+{{- toJson $on -}}
+{{- end -}}
+
+{{/* The ports of AMQP, MQTT and STOMP by their names, as YAML. Empty if all are off. */}}
 {{- define "castellan.amqpPorts" -}}
-{{- if (.Values.amqp).enabled -}}
+{{- $plugins := include "castellan.plugins" . | fromJsonArray -}}
+{{- if or (.Values.amqp).enabled $plugins -}}
 amqp: {{ ternary 5671 5672 .Values.tls.enabled }}
 management: {{ ternary 15671 15672 .Values.tls.enabled }}
+{{- if has "mqtt" $plugins }}
+mqtt: {{ ternary 8883 1883 .Values.tls.enabled }}
+web-mqtt: {{ ternary 15676 15675 .Values.tls.enabled }}
+{{- end }}
+{{- if has "stomp" $plugins }}
+stomp: {{ ternary 61614 61613 .Values.tls.enabled }}
+web-stomp: {{ ternary 15673 15674 .Values.tls.enabled }}
+{{- end }}
 {{- end -}}
 {{- end -}}
 

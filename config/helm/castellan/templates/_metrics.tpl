@@ -95,7 +95,7 @@ rules:
 {{- end -}}
 {{- end -}}
 {{- with include "castellan.metricsPort" . -}}
-{{- if or (has (atoi .) (list 2181 2281 2888 3888 5671 5672 8081 9092 9093 9094 9095 15671 15672 25672)) (regexMatch (printf `[=:]%s\b` .) $.Values.jvmOptions) -}}
+{{- if or (has (atoi .) (list 2181 2281 2888 3888 5671 5672 8081 9092 9093 9094 9095 15671 15672 25672)) (has . (include "castellan.amqpPorts" $ | fromYaml | values | toStrings)) (regexMatch (printf `[=:]%s\b` .) $.Values.jvmOptions) -}}
 {{- fail (printf "metrics.port is %s, which the servers or jvmOptions use. Choose another" .) -}}
 {{- end -}}
 {{- if regexMatch "(?i)castellan.console.(listener|ui.enabled|ssl|alert)" (toJson (list $.Values.zookeeper.config $.Values.extraEnv ($.Values.controller).extraEnv)) -}}

@@ -32,14 +32,15 @@
 {{- fail "zookeeper.existingSecret is set, but the Kafka side is open. Also set sasl.enabled=true or tls.enabled=true" -}}
 {{- end -}}
 
-{{- if and (.Values.amqp).enabled (not (.Values.amqp).existingSecret) -}}
-{{- fail "amqp.enabled is true, but amqp.existingSecret is empty. Name a Secret with the keys username and password" -}}
+{{- $plugins := include "castellan.plugins" . | fromJsonArray -}}
+{{- if and (include "castellan.amqpPorts" .) (not (.Values.amqp).existingSecret) -}}
+{{- fail (printf "%s.enabled is true, but amqp.existingSecret is empty. Name a Secret with the keys username and password" (first $plugins | default "amqp")) -}}
 {{- end -}}
-{{- if and (not (.Values.amqp).enabled) (or (.Values.amqp).existingSecret (.Values.amqp).config) -}}
+{{- if and (not (include "castellan.amqpPorts" .)) (or (.Values.amqp).existingSecret (.Values.amqp).config) -}}
 {{- fail "amqp.existingSecret or amqp.config is set, but amqp.enabled is false. Set amqp.enabled=true" -}}
 {{- end -}}
 {{- range $key, $value := (.Values.amqp).config -}}
-{{- if or (hasKey (include "castellan.managedAmqpConfig" $ | fromYaml) $key) (regexMatch "^(listeners\\.|default_(user|pass)$)" $key) -}}
+{{- if or (hasKey (include "castellan.managedAmqpConfig" $ | fromYaml) $key) (regexMatch "^(listeners\\.|default_(user|pass)$)" $key) (has (splitList ".listeners." $key | first) $plugins) -}}
 {{- fail (printf "amqp.config sets %s, which the chart manages. Remove it, and use the tls and amqp values" $key) -}}
 {{- end -}}
 {{- end -}}

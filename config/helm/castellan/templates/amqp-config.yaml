@@ -1,4 +1,4 @@
-{{- if (.Values.amqp).enabled -}}
+{{- if include "castellan.amqpPorts" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

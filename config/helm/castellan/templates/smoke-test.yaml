@@ -11,6 +11,9 @@
 {{- $env := dict "PROTOCOL" (include "castellan.clientProtocol" .) "MECHANISMS" (join "," .Values.sasl.mechanisms) "WAIT_SECONDS" ($values.waitSeconds | default 60) -}}
 {{- $_ := set $env "SUPER_USERS" (and .Values.acls.enabled (join ";" .Values.acls.superUsers)) -}}
 {{- $_ := set $env "VHOST" (((.Values.amqp).config).default_vhost | default "/") -}}
+{{- range $name, $port := pick (include "castellan.amqpPorts" . | fromYaml) "mqtt" "stomp" -}}
+{{- if not (or (has $name $values.skip) (has "amqp" $values.skip)) }}{{ $_ := set $env (print (upper $name) "_PORT") $port }}{{ end -}}
+{{- end -}}
 {{- $_ := set $env "REGISTRY_PORT" (and (.Values.schemaRegistry).enabled (not (has "schemaRegistry" $values.skip)) 8081) -}}
 {{- $_ := set $env "ZOOKEEPER_IS_CLOSED" (not (or (include "castellan.kraft" .) (include "castellan.zookeeperPort" .))) -}}
 {{- $pod := include "castellan.jobPod" (dict "root" . "role" "test" "values" $values "command" (list "smoke-test.sh") "env" $env "volumes" $volumes "skip" $values.skip) | fromYaml -}}

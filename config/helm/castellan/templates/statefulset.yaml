@@ -43,7 +43,7 @@ spec:
         {{- end }}
       {{- $annotations := deepCopy .Values.podAnnotations }}
       {{- $_ := set $annotations "checksum/start-script" (.Files.Get "files/start.sh" | sha256sum) }}
-      {{- if (.Values.amqp).enabled }}
+      {{- if include "castellan.amqpPorts" . }}
       {{- $_ := set $annotations "checksum/amqp" (include "castellan.amqpFiles" . | sha256sum) }}
       {{- end }}
       annotations:
@@ -159,7 +159,7 @@ spec:
             {{- if include "castellan.rolloutAccount" . }}
             - {name: rollout, mountPath: /etc/castellan/rollout, readOnly: true}
             {{- end }}
-            {{- if (.Values.amqp).enabled }}
+            {{- if include "castellan.amqpPorts" . }}
             - {name: amqp, mountPath: /etc/rabbitmq, readOnly: true}
             {{- end }}
             {{- if $secured }}
@@ -187,7 +187,7 @@ spec:
         - name: rollout
           secret: {secretName: {{ $name }}-rollout, optional: true}
         {{- end }}
-        {{- if (.Values.amqp).enabled }}
+        {{- if include "castellan.amqpPorts" . }}
         - name: amqp
           configMap:
             name: {{ $name }}-amqp

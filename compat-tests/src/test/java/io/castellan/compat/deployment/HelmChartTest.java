@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
+import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqp.config.Plugins;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,6 +84,7 @@ class HelmChartTest {
           config: {listeners: PLAINTEXT://:1}                 | which the chart manages
           config: {ssl.key.password: x}                       | with a secretKeyRef
           amqp: {enabled: true}                               | amqp.existingSecret is empty
+          mqtt: {enabled: true}                               | mqtt.enabled is true, but amqp.existingSecret is empty
           amqp: {config: {heartbeat: 5}}                      | amqp.enabled is false
           zookeeper: {config: {clientPort: 1}}                | which the chart manages
           """)
@@ -192,6 +195,62 @@ class HelmChartTest {
             .get("data", "rabbitmq.conf")
             .text()
             .contains("listeners.tcp = 'none'"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void mqttAndStompImplyAmqpAndListenOnTheServicesPorts(boolean tls, @TempDir Path etc)
+      throws Exception {
+    RenderedHelmChart chart =
+        RenderedHelmChart.of(
+            (tls ? SECURED : "")
+                + """
+        amqp: {existingSecret: user}
+        mqtt: {enabled: true}
+        stomp: {enabled: true}
+        networkPolicy: {enabled: true}
+        tests: {skip: [stomp]}
+        """);
+    Path pem = Files.createFile(etc.resolve("any.pem"));
+    for (var file : chart.named("ConfigMap", "castellan-amqp").get("data").entries().entrySet()) {
+      Files.writeString(
+          etc.resolve(file.getKey()),
+          file.getValue().text().replaceAll("/.*\\.(pem|crt)", pem.toString()));
+    }
+
+    AmqpConfig config =
+        AmqpConfig.load(etc.resolve("rabbitmq.conf"), Map.of("HOME", etc.toString()));
+
+    assertEquals(List.of(), config.warnings());
+    assertTrue(config.plugins().containsAll(Plugins.PROTOCOLS));
+    assertEquals(
+        "true", chart.environment("castellan-0", "192.0.2.1").get("CASTELLAN_AMQP_ENABLE"));
+    for (String plugin : Plugins.PROTOCOLS) {
+      var listeners = config.pluginKeys().port(plugin).listeners();
+      assertEquals(List.of(tls), listeners.stream().map(each -> each.tls() != null).toList());
+      String port = "=" + listeners.get(0).address().getPort();
+      for (Object part :
+          List.of(
+              chart.named("Service", "castellan"), chart.all("NetworkPolicy"), chart.container())) {
+        assertTrue(part.toString().contains(port), plugin + " in " + part);
+      }
+    }
+    String test = chart.named("Pod", "castellan-test").toString();
+    assertTrue(test.contains("MQTT_PORT") && !test.contains("STOMP_PORT"), test);
+  }
+
+  @Test
+  void valuesWithoutMqttAndStompRenderNeither() {
+    RenderedHelmChart chart = RenderedHelmChart.of(AMQP + "mqtt: null\nstomp: null");
+
+    for (Object part :
+        List.of(
+            chart.statefulSetSpec(),
+            chart.all("Service"),
+            chart.all("Pod"),
+            chart.named("ConfigMap", "castellan-amqp"))) {
+      assertFalse(part.toString().matches("(?is).*(mqtt|stomp).*"), part::toString);
+    }
   }
 
   @Test
