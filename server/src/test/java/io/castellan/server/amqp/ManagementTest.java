@@ -325,6 +325,24 @@ class ManagementTest {
   }
 
   @Test
+  void anImportSkipsTheQueuesOfMqttConnectionsWithTheirBindings() throws Exception {
+    api.expect(
+        204,
+        "POST",
+        "definitions",
+        """
+        {'vhosts':[{'name':'devices'}],
+         'queues':[{'vhost':'devices','name':'a','type':'rabbit_mqtt_qos0_queue'},
+                   {'vhost':'devices','name':'b','arguments':{'x-queue-type':'rabbit_mqtt_qos0_queue'}},
+                   {'vhost':'devices','name':'kept'}],
+         'bindings':[{'vhost':'devices','source':'amq.topic','destination':'b','destination_type':'queue'}]}
+        """);
+
+    assertEquals(List.of("kept"), api.get("queues/devices?columns=name").findValuesAsText("name"));
+    api.expect(204, "DELETE", "vhosts/devices", "");
+  }
+
+  @Test
   void aBadDefinitionsFileChangesNothing() throws Exception {
     Map<String, String> faults =
         Map.of(

@@ -82,7 +82,8 @@ final class MessageMove {
   }
 
   void run() throws IOException {
-    List<SourceQueue> queues = chosen.stream().filter(queue -> !queue.exclusive()).toList();
+    List<SourceQueue> queues =
+        chosen.stream().filter(queue -> !queue.exclusive() && !queue.isWill()).toList();
     if (!options.dryRun) {
       targetApi.send(
           "PUT",
@@ -170,6 +171,12 @@ final class MessageMove {
       SourceQueue queue = entry.getKey();
       if (queue.exclusive()) {
         leave(queue, "it is exclusive to a client's connection");
+      } else if (queue.isWill()) {
+        if (entry.getValue() != 0) {
+          leave(
+              queue,
+              "an MQTT client's delayed will. Wait until it is sent or delete the queue, and run the import again");
+        }
       } else if (!chosen.contains(queue)) {
         leave(queue, "it was declared during the import. Run the import again");
       } else if (!queue.isStream() && !listed.contains(queue)) {

@@ -30,7 +30,9 @@ record SourceInventory(ImportOptions options, ImportApiClient api) {
               item.path("vhost").asText(),
               item.path("name").asText(),
               item.path("type").asText(),
-              item.path("exclusive").asBoolean());
+              // The queue of an MQTT client's QoS 0 messages is exclusive, and does not say so.
+              item.path("exclusive").asBoolean()
+                  || item.path("type").asText().matches("MQTT QoS 0|rabbit_mqtt_qos0_queue"));
       if (options.queues.matcher(queue.name()).matches()) {
         totals.put(queue, item.path("messages").asLong(UNKNOWN));
       }
@@ -45,6 +47,11 @@ record SourceInventory(ImportOptions options, ImportApiClient api) {
         && !List.of(tags.toString().split("[\",]")).contains("administrator")) {
       summary.leave(
           "any vhosts that RabbitMQ hides from this user", "use an administrator, or --vhost");
+    }
+    if (api.get("overview").path("listeners").findValuesAsText("protocol").stream()
+        .anyMatch(protocol -> protocol.contains("mqtt"))) {
+      summary.say(
+          "MQTT's retained messages are not imported, because RabbitMQ cannot list them. Publish them again");
     }
     for (JsonNode item : list("exchanges", "columns=vhost,name,type,messages_delayed")) {
       // The plug-in counts only the messages of the node that responds.

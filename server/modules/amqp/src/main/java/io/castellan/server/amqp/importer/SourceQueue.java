@@ -6,6 +6,11 @@ record SourceQueue(String vhost, String name, String type, boolean exclusive) {
     return type.equals("stream");
   }
 
+  /** Returns whether it holds a delayed will, which only a reconnect to RabbitMQ cancels. */
+  boolean isWill() {
+    return name.startsWith("mqtt-will-");
+  }
+
   boolean isQuorum() {
     return type.equals("quorum");
   }

@@ -29,8 +29,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
@@ -62,6 +64,9 @@ final class DefinitionImporter {
   private final @Nullable String target;
 
   private final Map<Definition.Key, Definition> added = new HashMap<>();
+
+  /** The queues that end with an MQTT connection. They are skipped, with their bindings. */
+  private final Set<Definition.Key> skipped = new HashSet<>();
 
   /** Each phase depends on the earlier ones. */
   private final List<List<Supplier<CompletableFuture<?>>>> phases = new ArrayList<>();
@@ -289,6 +294,14 @@ final class DefinitionImporter {
 
   private void addQueue(JsonFields entry) {
     String vhost = entry.text("vhost");
+    if (entry
+        .get("arguments")
+        .path("x-queue-type")
+        .asText(entry.get("type").asText())
+        .equals("rabbit_mqtt_qos0_queue")) {
+      skipped.add(Queue.key(vhost, entry.text("name")));
+      return;
+    }
     Topology.Declaration declaration = DefinitionParser.queue(entry.withDefault("durable", "true"));
     checkVhost(vhost);
     if (!isBuiltIn(declaration.name()) && find(Queue.key(vhost, declaration.name())) == null) {
@@ -343,6 +356,7 @@ final class DefinitionImporter {
     String vhost = binding.vhost();
     checkVhost(vhost);
     if (binding.source().isEmpty()
+        || skipped.contains(binding.destinationKey())
         || (binding.toQueue() && isBuiltIn(binding.destination()))
         || definitions.get(binding.key()) != null) {
       return;
