@@ -29,6 +29,10 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
   private static final int REGISTRY_PORT = 8081;
   private static final int AMQP_PORT = 5672;
   private static final int MANAGEMENT_PORT = 15672;
+  private static final int MQTT_PORT = 1883;
+  private static final int WEB_MQTT_PORT = 15675;
+  private static final int STOMP_PORT = 61613;
+  private static final int WEB_STOMP_PORT = 15674;
   private static final String START_SCRIPT = "/tmp/testcontainers_start.sh";
   private static final String LAST_LINE = "exec /etc/kafka/docker/run";
 
@@ -82,6 +86,38 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
   /** Returns the URL of the management API, without {@code /api}. It needs {@link #withAmqp}. */
   public String managementUrl() {
     return "http://" + getHost() + ":" + getMappedPort(MANAGEMENT_PORT);
+  }
+
+  /** Also serves MQTT, over TCP and WebSocket. It implies {@link #withAmqp}. */
+  public CastellanContainer withMqtt() {
+    addExposedPorts(MQTT_PORT, WEB_MQTT_PORT);
+    return withAmqp().withEnv("CASTELLAN_MQTT_ENABLE", "true");
+  }
+
+  /** Returns {@code tcp://host:port} for MQTT. It needs {@link #withMqtt}. */
+  public String mqttUri() {
+    return "tcp://" + getHost() + ":" + getMappedPort(MQTT_PORT);
+  }
+
+  /** Returns {@code ws://host:port/ws} for MQTT. It needs {@link #withMqtt}. */
+  public String webMqttUri() {
+    return "ws://" + getHost() + ":" + getMappedPort(WEB_MQTT_PORT) + "/ws";
+  }
+
+  /** Also serves STOMP, over TCP and WebSocket. It implies {@link #withAmqp}. */
+  public CastellanContainer withStomp() {
+    addExposedPorts(STOMP_PORT, WEB_STOMP_PORT);
+    return withAmqp().withEnv("CASTELLAN_STOMP_ENABLE", "true");
+  }
+
+  /** Returns {@code tcp://host:port} for STOMP. It needs {@link #withStomp}. */
+  public String stompUri() {
+    return "tcp://" + getHost() + ":" + getMappedPort(STOMP_PORT);
+  }
+
+  /** Returns {@code ws://host:port/ws} for STOMP. It needs {@link #withStomp}. */
+  public String webStompUri() {
+    return "ws://" + getHost() + ":" + getMappedPort(WEB_STOMP_PORT) + "/ws";
   }
 
   /** Also serves a schema registry with Confluent's REST API. */

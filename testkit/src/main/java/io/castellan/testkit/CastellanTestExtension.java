@@ -60,6 +60,12 @@ final class CastellanTestExtension
       if (AnnotationSupport.isAnnotated(owner.getElement(), WithKraft.class)) {
         builder.kraft();
       }
+      if (AnnotationSupport.isAnnotated(owner.getElement(), WithMqtt.class)) {
+        builder.mqtt();
+      }
+      if (AnnotationSupport.isAnnotated(owner.getElement(), WithStomp.class)) {
+        builder.stomp();
+      }
       if (AnnotationSupport.isAnnotated(owner.getElement(), WithSchemaRegistry.class)) {
         builder.schemaRegistry();
       }

@@ -7,11 +7,17 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
-/** The addresses of one node's AMQP server. */
-record EmbeddedAmqp(String uri, String managementUrl) {
+/**
+ * The addresses of one node's AMQP server.
+ *
+ * @param pluginUris by the prefix of the plug-in's keys, such as {@code web_mqtt}
+ */
+record EmbeddedAmqp(String uri, String managementUrl, Map<String, String> pluginUris) {
   /** Writes a node's rabbitmq.conf with free ports, and turns AMQP on in its broker's config. */
   static EmbeddedAmqp configure(
       int id,
@@ -26,6 +32,19 @@ record EmbeddedAmqp(String uri, String managementUrl) {
     keys.put("castellan.default_ip", HOST);
     keys.put("listeners.tcp.default", Integer.toString(port));
     keys.put("management.tcp.port", Integer.toString(managementPort));
+    Map<String, String> pluginUris = new HashMap<>();
+    for (String protocol : List.of("mqtt", "stomp")) {
+      if (Boolean.parseBoolean(broker.get("castellan." + protocol + ".enable"))) {
+        String web = "web_" + protocol;
+        int tcpPort = ports.take();
+        int webPort = ports.take();
+        keys.put(protocol + ".listeners.tcp.default", Integer.toString(tcpPort));
+        keys.put(web + ".tcp.port", Integer.toString(webPort));
+        pluginUris.put(protocol, "tcp://" + HOST + ":" + tcpPort);
+        pluginUris.put(
+            web, "ws://" + HOST + ":" + webPort + keys.getOrDefault(web + ".ws_path", "/ws"));
+      }
+    }
     Path file = directory.resolve("rabbitmq.conf");
     Files.write(
         file,
@@ -41,7 +60,8 @@ record EmbeddedAmqp(String uri, String managementUrl) {
                 HOST,
                 port,
                 encode(keys.getOrDefault("default_vhost", "/"))),
-        "http://" + HOST + ":" + managementPort);
+        "http://" + HOST + ":" + managementPort,
+        pluginUris);
   }
 
   private static String encode(String text) {

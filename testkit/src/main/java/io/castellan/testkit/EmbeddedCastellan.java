@@ -117,6 +117,26 @@ public final class EmbeddedCastellan implements AutoCloseable {
     return node(1).amqpUri();
   }
 
+  /** Returns {@link EmbeddedNode#mqttUri} of the first node. */
+  public String mqttUri() {
+    return node(1).mqttUri();
+  }
+
+  /** Returns {@link EmbeddedNode#webMqttUri} of the first node. */
+  public String webMqttUri() {
+    return node(1).webMqttUri();
+  }
+
+  /** Returns {@link EmbeddedNode#stompUri} of the first node. */
+  public String stompUri() {
+    return node(1).stompUri();
+  }
+
+  /** Returns {@link EmbeddedNode#webStompUri} of the first node. */
+  public String webStompUri() {
+    return node(1).webStompUri();
+  }
+
   /** Returns {@link EmbeddedNode#schemaRegistryUrl} of the first node. */
   public String schemaRegistryUrl() {
     return node(1).schemaRegistryUrl();
@@ -434,6 +454,16 @@ public final class EmbeddedCastellan implements AutoCloseable {
       return this;
     }
 
+    /** Also serves MQTT on every node, over TCP and WebSocket. It implies {@link #amqp}. */
+    public Builder mqtt() {
+      return amqp().brokerConfig("castellan.mqtt.enable", "true");
+    }
+
+    /** Also serves STOMP on every node, over TCP and WebSocket. It implies {@link #amqp}. */
+    public Builder stomp() {
+      return amqp().brokerConfig("castellan.stomp.enable", "true");
+    }
+
     /** Also serves a schema registry with Confluent's REST API on every node. */
     public Builder schemaRegistry() {
       return brokerConfig(EmbeddedNodeConfig.REGISTRY_LISTENER, EmbeddedNodeConfig.HOST + ":0");
@@ -442,8 +472,8 @@ public final class EmbeddedCastellan implements AutoCloseable {
     /**
      * Sets a key of rabbitmq.conf on every node, and implies {@link #amqp}.
      *
-     * @throws IllegalArgumentException for the plain AMQP and management ports, which the test kit
-     *     sets itself, and for a line break
+     * @throws IllegalArgumentException for the plain ports, which the test kit sets itself, and for
+     *     a line break
      */
     public Builder amqpConfig(String key, String value) {
       if ((key + requireNonNull(value, key)).lines().count() > 1) {
@@ -454,7 +484,8 @@ public final class EmbeddedCastellan implements AutoCloseable {
           amqpConfig,
           key,
           value,
-          key.matches("listeners\\.tcp(\\.default)?|management\\.tcp\\.port"));
+          key.matches(
+              "((mqtt|stomp)\\.)?listeners\\.tcp(\\.default)?|(management|web_mqtt|web_stomp)\\.tcp\\.port"));
       return amqp();
     }
 

@@ -124,6 +124,42 @@ public final class EmbeddedNode {
   }
 
   /**
+   * Returns this node's address for MQTT, as {@code tcp://host:port}.
+   *
+   * @throws IllegalStateException if the cluster runs without MQTT
+   */
+  public String mqttUri() {
+    return pluginUri("mqtt");
+  }
+
+  /**
+   * Returns this node's address for MQTT, as {@code ws://host:port/ws}.
+   *
+   * @throws IllegalStateException if the cluster runs without MQTT
+   */
+  public String webMqttUri() {
+    return pluginUri("web_mqtt");
+  }
+
+  /**
+   * Returns this node's address for STOMP, as {@code tcp://host:port}.
+   *
+   * @throws IllegalStateException if the cluster runs without STOMP
+   */
+  public String stompUri() {
+    return pluginUri("stomp");
+  }
+
+  /**
+   * Returns this node's address for STOMP, as {@code ws://host:port/ws}.
+   *
+   * @throws IllegalStateException if the cluster runs without STOMP
+   */
+  public String webStompUri() {
+    return pluginUri("web_stomp");
+  }
+
+  /**
    * Returns the value for {@code schema.registry.url} that names this node.
    *
    * @throws IllegalStateException if the node runs without a schema registry
@@ -136,6 +172,17 @@ public final class EmbeddedNode {
               + " builder");
     }
     return listener.contains("://") ? listener : "http://" + listener;
+  }
+
+  private String pluginUri(String plugin) {
+    String uri = config.amqp() == null ? null : amqp().pluginUris().get(plugin);
+    if (uri == null) {
+      String protocol = plugin.replace("web_", "");
+      throw new IllegalStateException(
+          "This EmbeddedCastellan runs without %s. Call %s() on its builder"
+              .formatted(protocol.toUpperCase(Locale.ROOT), protocol));
+    }
+    return uri;
   }
 
   private EmbeddedAmqp amqp() {
