@@ -44,10 +44,11 @@ final class MqttBenchmark {
   private static final double MIB = 1 << 20;
   private static final String ROW = "%-48s %14s %14s %14s %8s%n";
 
+  /** Mosquitto is first, so that the load generator is warm for the two that have a ratio. */
   private enum Server {
+    MOSQUITTO,
     CASTELLAN,
-    RABBITMQ,
-    MOSQUITTO
+    RABBITMQ
   }
 
   private record Figure(double value, boolean isLowerBound) {
