@@ -65,7 +65,7 @@ public final class Fragments {
   public static boolean occursIn(byte[] content) {
     ByteBuf bytes = Unpooled.wrappedBuffer(content);
     for (int index = 0; index <= content.length - LENGTH; index++) {
-      if (beginsAt(bytes, index)) {
+      if (content[index] == MAGIC_BYTE && beginsAt(bytes, index)) {
         return true;
       }
     }

@@ -12,8 +12,17 @@ public interface RecordLog {
   /** The leader epoch of a replica that does not lead. */
   int FOLLOWER = -1;
 
-  /** A record. Nobody changes its arrays. */
-  record Entry(long offset, byte @Nullable [] key, byte @Nullable [] value) {}
+  /**
+   * A record. Nobody changes its arrays.
+   *
+   * @param bulky whether a keyed record is appended without spare copies of its value. Damage that
+   *     no other replica repairs then leaves the key with the value {@link Fragments#LOST}
+   */
+  record Entry(long offset, byte @Nullable [] key, byte @Nullable [] value, boolean bulky) {
+    public Entry(long offset, byte @Nullable [] key, byte @Nullable [] value) {
+      this(offset, key, value, false);
+    }
+  }
 
   /**
    * The role and the offsets of a replica. The offsets are at least as new as the role.

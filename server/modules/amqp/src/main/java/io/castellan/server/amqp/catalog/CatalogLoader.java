@@ -6,6 +6,7 @@ import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.ChangeRules;
 import io.castellan.server.amqp.definition.ChangeRules.Edit;
 import io.castellan.server.amqp.definition.Definition;
+import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
 import io.castellan.server.amqp.definition.Definition.TopicPermission;
 import io.castellan.server.amqp.definition.Definitions;
@@ -130,7 +131,7 @@ final class CatalogLoader {
     live.add(
         key,
         entry,
-        value != null && (definition == null || value.length > VALUES.toBytes(definition).length));
+        value != null && (definition == null || value.length > encodedSize(definition)));
     unreadable.remove(key);
     leftovers.remove(key);
     if (value == null && key.kind().equals("vhost") && key.names().size() == 1) {
@@ -142,6 +143,15 @@ final class CatalogLoader {
     } else if (value != null) {
       unreadable.put(key, entry.offset());
     }
+  }
+
+  private static int encodedSize(Definition definition) {
+    if (definition instanceof ClientState state) {
+      ClientState empty =
+          new ClientState(state.vhost(), state.table(), state.name(), state.token(), new byte[0]);
+      return VALUES.toBytes(empty).length + state.value().length;
+    }
+    return VALUES.toBytes(definition).length;
   }
 
   /** Invariant: a missing segment never passes for a gap that compaction has left. */

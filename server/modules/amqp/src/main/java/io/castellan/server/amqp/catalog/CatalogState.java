@@ -55,6 +55,9 @@ final class CatalogState {
   private static final int MAX_PADDING = 50_000;
   private static final long EMPTY_PERIOD_MS = 60_000;
 
+  /** A retained message of this size is on disk once, like one in a queue, and not three times. */
+  private static final int BULKY_BYTES = 4096;
+
   /**
    * The tombstone of an unused key. In an update, it stands for any record that changes nothing.
    */
@@ -320,7 +323,12 @@ final class CatalogState {
   }
 
   private void write(Definition.Key key, byte @Nullable [] value, boolean opaque) {
-    RecordLog.Entry entry = new RecordLog.Entry(endOffset++, KEYS.toBytes(key), value);
+    boolean bulky =
+        value != null
+            && value.length >= BULKY_BYTES
+            && latest.get(key) instanceof ClientState state
+            && state.token() == 0;
+    RecordLog.Entry entry = new RecordLog.Entry(endOffset++, KEYS.toBytes(key), value, bulky);
     records.add(entry);
     bytes += LiveRecords.size(entry);
     live.add(key, entry, opaque);

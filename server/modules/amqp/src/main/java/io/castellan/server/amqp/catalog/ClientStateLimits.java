@@ -27,7 +27,7 @@ final class ClientStateLimits {
   /** MQTT has three tables, so together they stay far below the memory alarm. */
   private static final int TABLE_DIVISOR = 6;
 
-  /** A value is copied about ten times on its way to the log and the other nodes. */
+  /** A value is copied several times on its way to the log and the other nodes. */
   private static final int VALUE_DIVISOR = 4;
 
   /** Up to this fraction of its cap, a table may grow although other state fills the budget. */

@@ -374,7 +374,7 @@ public sealed interface Definition {
     static final String KIND = "client-state";
 
     /** Its objects and map entries on the writer's node, which has two sets of definitions. */
-    private static final int ENTRY_BYTES = 800;
+    private static final int ENTRY_BYTES = 1100;
 
     /** A value that fences counts at least this much, so that a will fits even in a full table. */
     private static final int FENCE_BYTES = 256;

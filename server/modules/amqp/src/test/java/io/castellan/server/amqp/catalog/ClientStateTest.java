@@ -2,6 +2,7 @@ package io.castellan.server.amqp.catalog;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -89,7 +90,7 @@ class ClientStateTest {
     confirm(retain(0, 5000));
     IntStream.range(1, 600).forEach(i -> submit(i % 3, retain(i, 5000)));
     cluster.settle();
-    assertEquals(CAP - 3000, (double) node(2).budget.budget().used(StateKind.CLIENT_STATE), 3000);
+    assertEquals(CAP - 3060, (double) node(2).budget.budget().used(StateKind.CLIENT_STATE), 3060);
     assertRefused(ReplyCode.RESOURCE_ERROR, "retained: it has reached", retain(600, 5000));
 
     confirm(connect(0, 0, 0));
@@ -102,6 +103,22 @@ class ClientStateTest {
     confirm(retain(0, 4000));
     confirm(new Change.Delete(Vhost.named("v").key()));
     assertEquals(0, node(2).budget.budget().used(StateKind.CLIENT_STATE));
+  }
+
+  @Test
+  void damageToABulkyValueLosesOnlyThatValue() {
+    confirm(connect(0, 0, 5000));
+    confirm(retain(0, 1));
+    confirm(retain(1, 1));
+    confirm(retain(1, 5000));
+    cluster.log.replaceAll(
+        (offset, entry) ->
+            entry.bulky() ? new RecordLog.Entry(offset, entry.key(), new byte[1]) : entry);
+    cluster.elect(1);
+    cluster.pass(2);
+    assertEquals(Set.of("t0"), retainedOn(2).keySet());
+    assertFalse(node(2).definitions.hasLostRecords());
+    confirm(connect(0, 1, 0));
   }
 
   @Test

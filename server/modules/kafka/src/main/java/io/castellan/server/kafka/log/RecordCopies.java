@@ -29,7 +29,7 @@ public final class RecordCopies {
     int position = Fragments.begin(copy, entry.offset());
     copy.writeInt(entry.key().length).writeBytes(entry.key()).writeBoolean(entry.value() != null);
     if (entry.value() != null) {
-      copy.writeBytes(entry.value());
+      copy.writeBytes(entry.bulky() ? new byte[] {Fragments.LOST} : entry.value());
     }
     Fragments.end(copy, position);
     RecordHeader header = new RecordHeader("copy", ByteBufUtil.getBytes(copy));
