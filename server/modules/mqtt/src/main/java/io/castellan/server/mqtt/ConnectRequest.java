@@ -1,6 +1,5 @@
 package io.castellan.server.mqtt;
 
-import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.server.amqp.broker.Topology;
@@ -86,7 +85,6 @@ record ConnectRequest(
             properties,
             0),
         MqttPackets.number(properties, MqttProperties.WILL_DELAY_INTERVAL, 0),
-        requireNonNull(access.user()),
         NetUtil.toAddressString(access.address()));
   }
 

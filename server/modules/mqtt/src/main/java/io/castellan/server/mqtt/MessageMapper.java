@@ -1,5 +1,8 @@
 package io.castellan.server.mqtt;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.config.MqttConfig;
 import io.castellan.server.amqp.definition.Arguments;
@@ -9,20 +12,25 @@ import io.castellan.server.lane.Clock;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Maps publications to the messages of queues and back. Thread-safe.
  *
  * <p>The properties of a message's origin are a stored format: the length of the fixed fields, the
- * QoS, the retain flag, the expiry time, the subscription identifier if it is a replay, and then
- * the forwarded properties. A later release may add fixed fields.
+ * QoS, the retain flag, the expiry time, the subscription identifier if it is a replay, a hash of
+ * the shared subscription that it is for or 0, and then the forwarded properties. A later release
+ * may add fixed fields.
  */
 final class MessageMapper {
   /** In place of a subscription identifier, for a message that is not a retained one's replay. */
   static final int LIVE = -1;
 
-  private static final int FIXED_BYTES = 3 + Long.BYTES + Integer.BYTES;
+  private static final int EXPIRY_AT = 3;
+  private static final int REPLAY_AT = EXPIRY_AT + Long.BYTES;
+  private static final int SHARE_AT = REPLAY_AT + Integer.BYTES;
+  private static final int FIXED_BYTES = SHARE_AT + Integer.BYTES;
 
   private final MqttConfig config;
   private final MqttTopics topics;
@@ -47,6 +55,28 @@ final class MessageMapper {
     return toMessage(publication, subscriptionId, 0);
   }
 
+  /** Returns the copy of a published message for a shared subscription. */
+  static Message forShare(Message message, String name) {
+    Origin origin = requireNonNull(message.origin());
+    byte[] own = ByteBuffer.wrap(origin.properties().clone()).putInt(SHARE_AT, hash(name)).array();
+    return message.withOrigin(
+        new Origin(
+            origin.topic(), own, origin.publishId() == 0 ? 0 : origin.publishId() ^ hash(name)));
+  }
+
+  /** Returns whether a message is the copy for a subscription that matches it. */
+  static boolean isFor(Message message, MqttSubscription subscription) {
+    Origin origin = message.origin();
+    int share = origin == null ? 0 : ByteBuffer.wrap(origin.properties()).getInt(SHARE_AT);
+    return share == (subscription.isShared() ? hash(subscription.name()) : 0);
+  }
+
+  private static int hash(String name) {
+    CRC32C checksum = new CRC32C();
+    checksum.update(name.getBytes(UTF_8));
+    return (int) checksum.getValue();
+  }
+
   private Message toMessage(Publication publication, int replayId, long publishId) {
     String topic = publication.topic();
     long expiresAtMs = publication.expiresAtMs();
@@ -58,7 +88,7 @@ final class MessageMapper {
     own.put((byte) FIXED_BYTES)
         .put((byte) publication.qos())
         .put((byte) (publication.retain() ? 1 : 0));
-    own.putLong(expiresAtMs).putInt(replayId).put(publication.properties());
+    own.putLong(expiresAtMs).putInt(replayId).putInt(0).put(publication.properties());
     return new Message(
         config.exchange(),
         topics.key(topic),
@@ -79,7 +109,8 @@ final class MessageMapper {
     if (origin != null) {
       byte[] own = origin.properties();
       // A dead letter has lost its expiry.
-      long expiresAtMs = message.hasDied() ? Publication.NEVER : ByteBuffer.wrap(own).getLong(3);
+      long expiresAtMs =
+          message.hasDied() ? Publication.NEVER : ByteBuffer.wrap(own).getLong(EXPIRY_AT);
       return new Publication(
           origin.topic(),
           message.body(),
@@ -108,6 +139,6 @@ final class MessageMapper {
     Origin origin = message.origin();
     return origin == null || message.hasDied()
         ? LIVE
-        : ByteBuffer.wrap(origin.properties()).getInt(3 + Long.BYTES);
+        : ByteBuffer.wrap(origin.properties()).getInt(REPLAY_AT);
   }
 }

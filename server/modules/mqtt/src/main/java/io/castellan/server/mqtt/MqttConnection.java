@@ -48,6 +48,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
   private static final int MAX_STRING_BYTES = 65_535;
   private static final int MAX_REASON_BYTES = 255;
   private static final long CLOSE_TIMEOUT_MS = 10_000;
+  private static final long TAKEOVER_MS = 1000;
 
   /** Marks the place in the backlog at which the connection has ended. */
   private static final Object END = new Object();
@@ -60,7 +61,8 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
       MqttContext context,
       MqttPublisher publisher,
       MqttSubscriber subscriber,
-      MqttDeliveries deliveries) {}
+      MqttDeliveries deliveries,
+      Qos0Limit limit) {}
 
   private final MqttFrontEnd front;
   private final ClientSocket client;
@@ -261,7 +263,8 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
             context,
             new MqttPublisher(context),
             new MqttSubscriber(context, deliveries),
-            deliveries);
+            deliveries,
+            new Qos0Limit(context));
     client.setHeartbeats(1500L * checked.keepAliveSeconds(), 0);
     context.reply(checked.accept(session.isResumed(), front.config, maxPacketBytes()));
     log.info(
@@ -276,12 +279,21 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
   }
 
   private void onEvicted() {
-    Runnable close =
-        () -> close(ReasonCode.TAKEN_OVER.because("another connection has the same client id"));
-    if (finishing && !ended) {
-      client.worker.loop().schedule(close, 1, TimeUnit.SECONDS); // Its last packets come first.
+    MqttRefusal refusal =
+        ReasonCode.TAKEN_OVER.because("another connection has the same client id");
+    if (finishing) {
+      closeLater(refusal, TAKEOVER_MS);
     } else {
-      close.run();
+      close(refusal);
+    }
+  }
+
+  /** Gives the packets in the backlog some time. */
+  private void closeLater(MqttRefusal refusal, long delayMs) {
+    if (!ended) {
+      var timer =
+          client.worker.loop().schedule(() -> close(refusal), delayMs, TimeUnit.MILLISECONDS);
+      client.ended().thenRun(() -> timer.cancel(false));
     }
   }
 
@@ -334,6 +346,9 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
   public void onClosed() {
     finishing = true;
     handle(END);
+    closeLater(
+        ReasonCode.UNAVAILABLE.because("it has gone, and its last packets still wait for a queue"),
+        CLOSE_TIMEOUT_MS);
   }
 
   private CompletableFuture<Void> end() {
@@ -401,7 +416,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
     }
     backlog.tick(nowMs);
     if (parts != null && !ended) {
-      parts.deliveries.tick();
+      parts.limit.tick(nowMs);
     }
     return false;
   }

@@ -1,7 +1,5 @@
 package io.castellan.server.mqtt;
 
-import io.castellan.server.amqp.broker.VhostAccess;
-import io.castellan.server.amqp.broker.VhostAccess.Right;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.frontend.ClientChannel;
 import io.castellan.server.amqp.frontend.ClientSocket;
@@ -35,14 +33,8 @@ record MqttContext(
     return client().broker.definitions().queue(session.id.vhost(), session.id.queueName(qos));
   }
 
-  /** Throws 403 unless the user may read a topic or a filter. */
   void checkRead(String filter) {
-    VhostAccess access = channel.access;
-    access.checkExchange(Right.READ, front.config.exchange());
-    access.checkTopic(
-        Right.READ,
-        client().worker.topology().findExchange(access, front.config.exchange()),
-        front.topics.key(filter));
+    front.checkRead(client().worker, channel.access, filter);
   }
 
   /** Runs an action once a persistent session's changes to its ledger are stored. */

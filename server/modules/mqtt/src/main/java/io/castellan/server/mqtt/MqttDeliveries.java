@@ -68,7 +68,6 @@ final class MqttDeliveries {
   private final List<Source> sources = new ArrayList<>(1);
   private final Map<Integer, InFlight> inFlight = new LinkedHashMap<>(2);
   private boolean paused;
-  private boolean lagging;
 
   MqttDeliveries(MqttContext context) {
     this.context = context;
@@ -237,32 +236,6 @@ final class MqttDeliveries {
     advance();
   }
 
-  /**
-   * Drops the QoS 0 messages of a clean session whose socket has been full at two ticks in a row.
-   */
-  void tick() {
-    boolean lagged = lagging;
-    int limit = context.front().config.mailboxSoftLimit();
-    lagging = !client.output.isWritable() && limit > 0;
-    Queue queue = lagged && lagging ? context.queue(0) : null;
-    if (queue != null && !queue.durable()) {
-      client
-          .worker
-          .relay()
-          .stats(queue, false)
-          .thenAccept(
-              stats -> {
-                if (stats.ready() > limit) {
-                  log.warn(
-                      "Dropping QoS 0 messages that an MQTT client reads too slowly clientId={} messages={}",
-                      context.session().id.clientId(),
-                      stats.ready());
-                  client.worker.relay().purge(queue);
-                }
-              });
-    }
-  }
-
   /** Cancels first, so that requeued messages do not come back here. */
   void close() {
     for (Source source : sources) {
@@ -359,7 +332,10 @@ final class MqttDeliveries {
         return send(delivery, message, replayId == 0 ? List.of() : List.of(replayId));
       }
       List<MqttSubscription> matches = context.subscriptions().matching(message.topic(), qos);
-      if (matches.isEmpty()) {
+      if (matches.size() > 1
+          && matches.stream().anyMatch(match -> MessageMapper.isFor(delivery.message(), match))) {
+        matches.removeIf(match -> !MessageMapper.isFor(delivery.message(), match));
+      } else if (matches.isEmpty()) {
         matches = context.subscriptions().routing(message.topic(), qos);
         if (!matches.isEmpty()
             && delivery.message().origin() != null

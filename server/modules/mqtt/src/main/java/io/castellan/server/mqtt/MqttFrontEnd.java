@@ -1,6 +1,9 @@
 package io.castellan.server.mqtt;
 
 import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
+import io.castellan.server.amqp.broker.VhostAccess;
+import io.castellan.server.amqp.broker.VhostAccess.Right;
 import io.castellan.server.amqp.config.MqttConfig;
 import io.castellan.server.amqp.frontend.ClientProtocol;
 import io.castellan.server.amqp.frontend.ClientSocket;
@@ -30,5 +33,12 @@ public final class MqttFrontEnd implements FrontEnd {
   @Override
   public ClientProtocol accept(ClientSocket client) {
     return MqttConnection.accept(this, client);
+  }
+
+  /** Throws 403 unless a user may read a topic or a filter. */
+  void checkRead(BrokerWorker worker, VhostAccess access, String filter) {
+    access.checkExchange(Right.READ, config.exchange());
+    access.checkTopic(
+        Right.READ, worker.topology().findExchange(access, config.exchange()), topics.key(filter));
   }
 }

@@ -22,8 +22,14 @@ final class MqttLogin {
   static VhostAccess check(
       ClientSocket client, MqttConfig config, MqttConnectPayload given, String clientId) {
     Definitions definitions = client.broker.definitions();
-    X509Certificate certificate =
-        config.certLogin() ? ClientLogin.certificate(client.socket) : null;
+    X509Certificate certificate = ClientLogin.certificate(client.socket);
+    if (certificate != null
+        && !config.clientIdFrom().isEmpty()
+        && !clientId.equals(
+            ClientLogin.certificateName(
+                certificate, config.clientIdFrom(), config.sanType(), config.sanIndex()))) {
+      throw ReasonCode.BAD_CLIENT_ID.because("the client id is not the one in its certificate");
+    }
     String name = given.userName();
     byte[] password = given.passwordInBytes();
     String vhost = null;
@@ -41,13 +47,7 @@ final class MqttLogin {
             "PLAIN",
             requireNonNullElse(name, ""),
             "it has only one of a user name and a password");
-      } else if (certificate != null) {
-        if (!config.clientIdFrom().isEmpty()
-            && !clientId.equals(
-                ClientLogin.certificateName(
-                    certificate, config.clientIdFrom(), config.sanType(), config.sanIndex()))) {
-          throw ReasonCode.BAD_CLIENT_ID.because("the client id is not the one in its certificate");
-        }
+      } else if (certificate != null && config.certLogin()) {
         user = ClientLogin.withCertificate(client);
         vhost = lookUp(definitions, "mqtt_default_vhosts", user);
       } else if (config.allowAnonymous()) {

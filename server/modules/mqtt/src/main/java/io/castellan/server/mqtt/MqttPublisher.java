@@ -11,12 +11,14 @@ import io.castellan.server.amqp.frontend.ChannelCounters;
 import io.castellan.server.amqp.frontend.ClientChannel;
 import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.routing.ExchangeRouter;
 import io.netty.handler.codec.mqtt.MqttFixedHeader;
 import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttPublishVariableHeader;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
@@ -201,24 +203,50 @@ final class MqttPublisher {
     }
   }
 
-  private void route(ExchangeRouter.Table table, Message message, String topic, Ack ack) {
+  private void route(ExchangeRouter.Table table, Message published, String topic, Ack ack) {
     try {
-      ClientChannel.Routed routed = channel.route(table, message);
+      Message message = client.broker.intercept(published);
+      List<ExchangeRouter.Share> shares = new ArrayList<>();
+      List<Queue> queues = client.broker.router().route(table, message, shares);
       for (int qos = 0; qos <= 1 && context.request().isV5(); qos++) {
         List<MqttSubscription> own = context.subscriptions().matching(topic, qos);
+        own.removeIf(MqttSubscription::isShared);
         if (!own.isEmpty() && own.stream().allMatch(MqttSubscription::noLocal)) {
-          routed.queues().remove(context.queue(qos));
+          queues.remove(context.queue(qos));
         }
       }
-      for (Queue queue : routed.queues()) {
-        client.broker.bridge().check(channel.access, Right.WRITE, queue);
-      }
-      ReasonCode success =
-          routed.queues().isEmpty() && ack.qos < 2 ? ReasonCode.NO_SUBSCRIBERS : ReasonCode.SUCCESS;
-      channel.store(routed, ack.qos > 0, ok -> finish(ack, ok ? success : ReasonCode.REJECTED));
+      // A stream's refusal must come before any copy, and must not pass for a queue's.
+      queues.forEach(queue -> client.broker.bridge().check(channel.access, Right.WRITE, queue));
+      shares.forEach(
+          share -> client.broker.bridge().check(channel.access, Right.WRITE, share.queue()));
+      store(new ClientChannel.Routed(queues, message), shares, ack);
     } catch (RuntimeException e) {
       refuse(ack, e);
     }
+  }
+
+  private void store(ClientChannel.Routed routed, List<ExchangeRouter.Share> shares, Ack ack) {
+    boolean unroutable = routed.queues().isEmpty() && shares.isEmpty();
+    if (unroutable) {
+      channel.counters.add(ChannelCounters.Kind.DROP_UNROUTABLE);
+    }
+    ReasonCode success = unroutable && ack.qos < 2 ? ReasonCode.NO_SUBSCRIBERS : ReasonCode.SUCCESS;
+    int bytes = (int) Math.min(Integer.MAX_VALUE, (long) shares.size() * routed.heapBytes());
+    client.input.countStoring(bytes);
+    Confirm confirm =
+        channel.beginStore(
+            routed,
+            false,
+            ack.qos > 0,
+            ok -> {
+              client.input.countStoring(-bytes);
+              finish(ack, ok ? success : ReasonCode.REJECTED);
+            });
+    for (ExchangeRouter.Share share : shares) {
+      client.worker.enqueue(
+          List.of(share.queue()), MessageMapper.forShare(routed.message(), share.group()), confirm);
+    }
+    confirm.done(true);
   }
 
   private void refuse(Ack ack, Throwable failure) {

@@ -36,6 +36,7 @@ final class MqttSession {
    */
   static final long STORE_WAIT_MS = 3000;
 
+  private static final int MAX_EMPTY_SESSIONS = 1000;
   private static final Logger log = LoggerFactory.getLogger(MqttSession.class);
 
   final SessionId id;
@@ -196,7 +197,7 @@ final class MqttSession {
         new VhostAccess(
             broker.definitions(),
             id.vhost(),
-            will.user(),
+            record.user(),
             NetUtil.createInetAddressFromIpAddressString(will.address()),
             id.clientId());
     Publication publication = will.message().laterBy(nowMs);
@@ -236,7 +237,7 @@ final class MqttSession {
         .thenCompose(unused -> writer.whenIdle())
         .thenCompose(
             unused -> {
-              if (ended) {
+              if (ended || isDispensable()) {
                 contents().forEach(writer::delete);
                 writer.delete(id.key());
               } else {
@@ -252,6 +253,14 @@ final class MqttSession {
                 forget();
               }
             });
+  }
+
+  /** Publishers that make up an id each time must not fill the table with empty sessions. */
+  private boolean isDispensable() {
+    return record.will() == null
+        && contents().isEmpty()
+        && !writer.hasWrites()
+        && broker.definitions().table(id.vhost(), SessionId.TABLE).size() > MAX_EMPTY_SESSIONS;
   }
 
   private void forget() {

@@ -1,12 +1,15 @@
 package io.castellan.server.mqtt;
 
 import io.castellan.amqp.protocol.AmqpException;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.amqp.relay.Confirm;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,17 +21,23 @@ final class RetainedReplay {
   private static final int PAGE_BYTES = 1 << 20;
   private static final int PAGE_TOPICS = 8192;
 
+  private record Copy(ClientState state, MqttSubscription subscription) {}
+
   private final MqttContext context;
   private final MqttDeliveries deliveries;
   private final Deque<MqttSubscription> pending;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
+
+  /** What the current page has put into the queue. */
+  private final List<Copy> copies = new ArrayList<>();
+
   private String after = "";
 
   private RetainedReplay(
       MqttContext context, MqttDeliveries deliveries, List<MqttSubscription> subscriptions) {
     this.context = context;
     this.deliveries = deliveries;
-    this.pending = new ArrayDeque<>(subscriptions);
+    this.pending = new ArrayDeque<>(new LinkedHashSet<>(subscriptions));
   }
 
   static CompletableFuture<Void> start(
@@ -47,6 +56,7 @@ final class RetainedReplay {
     Confirm page =
         new Confirm(
             ok -> {
+              repeatChanged();
               if (pending.isEmpty()) {
                 done.complete(null);
               } else {
@@ -79,9 +89,10 @@ final class RetainedReplay {
         ClientState state = states.next();
         after = state.name();
         if (MqttTopics.matches(subscription.filter(), after) && mayRead(after)) {
-          Publication message = RetainedMessages.read(state);
-          bytes += message.size();
-          send(message.with(Math.min(message.qos(), subscription.qos()), true), subscription, page);
+          bytes += state.value().length + after.length();
+          if (send(state, subscription, page)) {
+            copies.add(new Copy(state, subscription));
+          }
         }
       }
     }
@@ -96,18 +107,36 @@ final class RetainedReplay {
     }
   }
 
-  private void send(Publication message, MqttSubscription subscription, Confirm page) {
-    if (message.expiresAtMs() <= context.client().broker.clock().wallClockMs()) {
-      return;
+  /**
+   * A later message may have reached the queue before the copy, which must not be the last word.
+   */
+  private void repeatChanged() {
+    for (Copy copy : copies) {
+      if (context.client().broker.definitions().get(copy.state.key()) instanceof ClientState now
+          && !now.equals(copy.state)) {
+        send(now, copy.subscription, context.channel().work);
+      }
     }
+    copies.clear();
+  }
+
+  /** Returns whether the message takes the way through the queue. */
+  private boolean send(ClientState state, MqttSubscription subscription, Confirm page) {
+    Publication message = RetainedMessages.read(state);
+    AmqpBroker broker = context.client().broker;
     Queue queue = context.queue(1);
-    if (subscription.qos() == 0) {
-      deliveries.sendRetained(message, subscription.id());
-    } else if (queue != null) {
-      context
-          .client()
-          .worker
-          .enqueue(List.of(queue), context.front().mapper.replay(message, subscription.id()), page);
+    if (message.expiresAtMs() <= broker.clock().wallClockMs() || !context.client().isOpen()) {
+      return false;
+    } else if (subscription.qos() == 0 || queue == null || broker.blockedReason() != null) {
+      // During an alarm nothing is added to queues, but subscribers must be able to drain them.
+      deliveries.sendRetained(message.with(0, true), subscription.id());
+      return false;
     }
+    Publication copy = message.with(Math.min(message.qos(), subscription.qos()), true);
+    context
+        .client()
+        .worker
+        .enqueue(List.of(queue), context.front().mapper.replay(copy, subscription.id()), page);
+    return true;
   }
 }

@@ -84,6 +84,14 @@ final class SessionOwners {
           .access()
           .checkQueue(request.cleanStart() ? Right.CONFIGURE : Right.READ, queue.name());
     }
+    if (!request.cleanStart()
+        && !(broker.definitions().get(request.id().key()) instanceof ClientState state
+            && SessionRecord.of(state).user().equals(client.user()))) {
+      // Nor may it read through the subscriptions of another.
+      new SubscriptionSet(request.id(), broker.definitions(), front)
+          .all()
+          .forEach(each -> front.checkRead(client.worker, request.access(), each.filter()));
+    }
     return acquire(client, request, onEvicted, 0);
   }
 
@@ -126,6 +134,7 @@ final class SessionOwners {
               request.expirySeconds(),
               List.of(),
               resumes && (last == null || last.imported()),
+              client.user(),
               request.will());
       claimed =
           new MqttSession(

@@ -24,17 +24,18 @@ record SessionRecord(
     long expirySeconds,
     List<Long> queues,
     boolean imported,
+    String user,
     @Tagged(1) @Nullable Will will) {
   static final long CONNECTED = Long.MAX_VALUE;
 
   private static final RecordCodec<SessionRecord> CODEC = new RecordCodec<>(SessionRecord.class);
 
   /**
-   * A will, with the user and the address whose permissions apply when it is sent.
+   * A will, which is sent with the permissions of the session's user at an address.
    *
    * @param message as if it had been published at the time 0
    */
-  record Will(Publication message, long delaySeconds, String user, String address) {}
+  record Will(Publication message, long delaySeconds, String address) {}
 
   static SessionRecord of(ClientState state) {
     return CODEC.fromBytes(state.value());
@@ -46,22 +47,30 @@ record SessionRecord(
 
   SessionRecord heldBy(int newNode, long newIncarnation) {
     return new SessionRecord(
-        newNode, newIncarnation, closedAtMs, expirySeconds, queues, imported, will);
+        newNode, newIncarnation, closedAtMs, expirySeconds, queues, imported, user, will);
   }
 
   SessionRecord closedAt(long nowMs) {
     return new SessionRecord(
-        node, incarnation, Math.min(closedAtMs, nowMs), expirySeconds, queues, imported, will);
+        node,
+        incarnation,
+        Math.min(closedAtMs, nowMs),
+        expirySeconds,
+        queues,
+        imported,
+        user,
+        will);
   }
 
   SessionRecord with(long newExpirySeconds, @Nullable Will newWill) {
     return new SessionRecord(
-        node, incarnation, closedAtMs, newExpirySeconds, queues, imported, newWill);
+        node, incarnation, closedAtMs, newExpirySeconds, queues, imported, user, newWill);
   }
 
   SessionRecord withQueues(List<Queue> all) {
     List<Long> ids = all.stream().filter(Queue::durable).map(Queue::id).toList();
-    return new SessionRecord(node, incarnation, closedAtMs, expirySeconds, ids, imported, will);
+    return new SessionRecord(
+        node, incarnation, closedAtMs, expirySeconds, ids, imported, user, will);
   }
 
   /** Returns when a closed session ends. */

@@ -45,6 +45,10 @@ final class SubscriptionSet {
     }
   }
 
+  Stream<MqttSubscription> all() {
+    return byName.values().stream().map(Bound::subscription);
+  }
+
   void remove(String name) {
     byName.remove(name);
     patterns.remove(name);
@@ -74,8 +78,7 @@ final class SubscriptionSet {
 
   /** Returns those whose bindings get a topic, whether or not they match it. */
   List<MqttSubscription> routing(String topic, int queueQos) {
-    return byName.values().stream()
-        .map(Bound::subscription)
+    return all()
         .filter(each -> each.queueQos() == queueQos && MqttTopics.isRouted(each.filter(), topic))
         .toList();
   }

@@ -17,13 +17,20 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.MemoryCluster;
+import io.castellan.server.amqp.MemoryLog;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.amqp.definition.Passwords;
+import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.frontend.ClientKind;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.Await;
+import io.netty.handler.codec.mqtt.MqttConnAckMessage;
+import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
+import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
+import io.netty.handler.codec.mqtt.MqttMessageType;
 import io.netty.handler.codec.mqtt.MqttProperties;
 import io.netty.handler.codec.mqtt.MqttPublishMessage;
 import io.netty.handler.codec.mqtt.MqttQoS;
@@ -43,6 +50,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -215,6 +223,109 @@ class MqttFrontEndTest {
   }
 
   @Test
+  void aUserCannotReadThroughTheSessionOfAnother() throws Exception {
+    MqttPeer owner = connect(0, session("d", 100)).subscribe("secret", 1);
+    String hashing = "rabbit_password_hashing_sha256";
+    change(
+        new Change.Put(new Definition.User("u", Passwords.hash(hashing, "p"), hashing, List.of())));
+    change(new Change.Put(new Definition.Permission("/", "u", ".*", ".*", ".*")));
+    change(new Change.Put(new Definition.TopicPermission("/", "u", "amq.topic", "^u", "^u")));
+    MqttPeer other = open(0);
+    other.send(session("d", 100).username("u").password("p".getBytes(UTF_8)).build());
+    assertEquals(
+        MqttConnectReturnCode.CONNECTION_REFUSED_NOT_AUTHORIZED_5,
+        ((MqttConnAckMessage) other.next()).variableHeader().connectReturnCode());
+    guest().publish("secret", "x", false);
+    assertEquals("secret=x", owner.receive());
+  }
+
+  @Test
+  void eachCopyHasTheQosOfItsOwnSubscription() throws Exception {
+    MqttPeer reader = guest().subscribe("t", 1).subscribe("$share/g/t", 2);
+    connect(0, session("w", 100)).send(message("t", "x", 2).build());
+    assertEquals(MqttQoS.AT_LEAST_ONCE, reader.delivery().fixedHeader().qosLevel());
+    assertEquals(MqttQoS.EXACTLY_ONCE, reader.delivery().fixedHeader().qosLevel());
+  }
+
+  @Test
+  @Tag("slow")
+  void theWillIsSentAlthoughTheSessionsQueueIsUnavailable() throws Exception {
+    MqttPeer watcher = guest().subscribe("will/+", 0);
+    connect(0, session("d", 100)).subscribe("t", 1).disconnect();
+    try (var amqp = cluster.connect(0)) {
+      amqp.createChannel()
+          .basicConsume("mqtt-subscription-dqos1", (tag, delivery) -> {}, tag -> {});
+      connect(0, withWill("d", 0)).close();
+      assertEquals("will/d=gone", watcher.receive());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void emptySessionsAreBounded() throws Exception {
+    for (int i = 0; i < 1010; i++) {
+      try (MqttPeer peer = connect(0, session("d" + i, 100))) {
+        peer.disconnect();
+      }
+    }
+    connect(0, session("reader", 100)).subscribe("t", 1).disconnect();
+    assertEquals(1001, definitions().table("/", SessionId.TABLE).size());
+  }
+
+  @Test
+  void aRetainedMessageWithoutRoomFailsAlone() throws Exception {
+    cluster.stop(0);
+    cluster.start(
+        0,
+        Map.of(
+            "RABBITMQ_ENABLED_PLUGINS",
+            "rabbitmq_mqtt",
+            "mqtt.listeners.tcp.default",
+            "127.0.0.1:0",
+            "vm_memory_high_watermark.absolute",
+            "16MiB"));
+    cluster.server(0).broker().alarms().setMemoryWatermark(1);
+    MqttPeer writer = guest();
+    MemoryLog log = cluster.log("__amqp_definitions", 0);
+    log.hold();
+    for (int size : List.of(1, 2, 800_000, 3)) {
+      writer.send(message("t" + size, "x".repeat(size), 1).retained(true).build());
+    }
+    writer.send(MqttMessage.PINGREQ);
+    writer.expect(MqttMessageType.PINGRESP);
+    log.release();
+    for (int reason : List.of(0x10, 0x10, 0x97, 0x10)) {
+      assertEquals(reason, writer.reason(PUBACK));
+    }
+  }
+
+  @Test
+  void aRetainedMessageThatChangesDuringItsReplayIsRepeated() throws Exception {
+    MqttPeer writer = guest();
+    writer.publish("t", "old", true);
+    MqttPeer reader = connect(0, session("d", 100)).subscribe("other", 1);
+    ShardId shard = requireNonNull(definitions().queue("/", "mqtt-subscription-dqos1")).shard();
+    MemoryLog log = cluster.log(shard.topic(), shard.partition());
+    log.hold();
+    reader.subscribe("t", 1);
+    writer.send(message("t", "new", 0).retained(true).build());
+    writer.subscribe("after the publish", 0);
+    log.release();
+    assertEquals(
+        List.of("t=old", "t=new", "t=new"),
+        List.of(reader.receive(), reader.receive(), reader.receive()));
+  }
+
+  @Test
+  void duringAnAlarmRetainedMessagesAreNotQueued() throws Exception {
+    guest().publish("t", "x", true);
+    cluster.server(0).broker().alarms().forceDisk(true);
+    Await.until("the alarm", () -> cluster.server(0).broker().blockedReason() != null);
+    assertEquals(
+        MqttQoS.AT_MOST_ONCE, guest().subscribe("t", 1).delivery().fixedHeader().qosLevel());
+  }
+
+  @Test
   void retainedMessagesArriveThroughSeveralPages() throws Exception {
     MqttPeer writer = guest();
     String payload = "x".repeat(30_000);
@@ -272,6 +383,7 @@ class MqttFrontEndTest {
   }
 
   @Test
+  @Tag("slow")
   void aSubscriberThatReadsNothingHoldsUpNobodyAndLosesItsBacklog() throws Exception {
     connect(0, session("stalled", 0)).subscribe("t", 0);
     MqttPeer reader = guest().subscribe("t", 0);
@@ -326,7 +438,7 @@ class MqttFrontEndTest {
         Stream.of(
                 withWill("f", 0)
                     .cleanSession(true)
-                    .protocolVersion(MqttVersion.values()[seed % 3])
+                    .protocolVersion(List.of(MqttVersion.values()).get(seed % 3))
                     .build(),
                 MqttMessageBuilders.subscribe()
                     .messageId(2)

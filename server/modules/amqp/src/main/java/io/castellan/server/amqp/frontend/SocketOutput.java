@@ -350,7 +350,7 @@ public final class SocketOutput {
     return socketBytes + backlogBytes + (spool == null ? 0 : spool.size());
   }
 
-  long sentBytes() {
+  public long sentBytes() {
     return sentBytes;
   }
 

@@ -227,6 +227,21 @@ public record Message(
         origin);
   }
 
+  public Message withOrigin(Origin newOrigin) {
+    return new Message(
+        exchange,
+        routingKey,
+        otherKeys,
+        properties,
+        body,
+        persistent,
+        priority,
+        ttlMs,
+        hasDied,
+        wasDelayed,
+        newOrigin);
+  }
+
   public Message afterDelay() {
     return new Message(
         exchange,

@@ -322,7 +322,9 @@ final class ShardSession {
     unnumbered.clear();
     for (Pending pending = unsent.poll(); pending != null; pending = unsent.poll()) {
       onReply(pending, new Event.Reply(0, Status.NOT_FOUND, QueueStats.EMPTY));
-      pending.rejected = pending.op instanceof Op.Publish;
+      // MQTT 3 has no nack, and its publisher would wait for ever for a queue that is gone.
+      pending.rejected =
+          pending.op instanceof Op.Publish publish && publish.message().origin() == null;
       finish(pending);
     }
     List.copyOf(consumers.keySet()).forEach(consumer -> onEvent(new Event.Cancelled(consumer)));

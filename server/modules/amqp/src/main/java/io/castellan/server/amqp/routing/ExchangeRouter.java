@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +61,9 @@ public final class ExchangeRouter {
       return publishedOut.sum();
     }
   }
+
+  /** The queue that a share group has chosen. */
+  public record Share(String group, Queue queue) {}
 
   /** The most copies that share groups give one queue. A shard's block has ids for so many more. */
   private static final int MAX_COPIES = 1024;
@@ -106,7 +110,8 @@ public final class ExchangeRouter {
     if (group != null) {
       table
           .groups
-          .computeIfAbsent(group, first -> new SharedBindings(definitions, binding.vhost()))
+          .computeIfAbsent(
+              group, first -> new SharedBindings(definitions, binding.vhost(), group.arguments()))
           .add(binding);
     }
     table.matcher.add(group == null ? binding : group);
@@ -148,6 +153,11 @@ public final class ExchangeRouter {
    * it. A message that must wait in a delayed-message exchange gets that exchange's hidden queue.
    */
   public List<Queue> route(Table first, Message message) {
+    return route(first, message, null);
+  }
+
+  /** Like the other, but adds the share groups' choices to a list of their own, if there is one. */
+  public List<Queue> route(Table first, Message message, @Nullable List<Share> shares) {
     String vhost = first.exchange.vhost();
     List<Queue> queues = new ArrayList<>(1);
     List<Table> visits = new ArrayList<>(List.of(first));
@@ -201,20 +211,20 @@ public final class ExchangeRouter {
       queues.removeIf(queue -> !names.add(queue.name()));
     }
     if (groups != null) {
-      addChosen(queues, groups, message);
+      choose(groups, message, shares == null ? share -> queues.add(share.queue) : shares::add);
     }
     first.publishedIn.increment();
-    first.publishedOut.add(queues.size());
+    first.publishedOut.add(queues.size() + (shares == null ? 0 : shares.size()));
     return queues;
   }
 
-  private static void addChosen(List<Queue> queues, List<SharedBindings> groups, Message message) {
+  private static void choose(List<SharedBindings> groups, Message message, Consumer<Share> chosen) {
     Map<String, Integer> copies = groups.size() > MAX_COPIES ? new HashMap<>() : null;
     for (SharedBindings group : groups) {
       Queue queue = group.choose(message.publishId());
       if (queue != null
           && (copies == null || copies.merge(queue.name(), 1, Integer::sum) <= MAX_COPIES)) {
-        queues.add(queue);
+        chosen.accept(new Share(group.group, queue));
       }
     }
   }

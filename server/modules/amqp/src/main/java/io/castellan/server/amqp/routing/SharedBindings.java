@@ -2,6 +2,7 @@ package io.castellan.server.amqp.routing;
 
 import static java.util.Objects.requireNonNull;
 
+import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definitions;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * them. One thread changes it while others choose.
  */
 final class SharedBindings {
+  final String group;
+
   private final Definitions definitions;
   private final String vhost;
 
@@ -29,7 +32,8 @@ final class SharedBindings {
   /** Only the changing thread uses this. */
   private final Set<Definition.Binding> bindings = new HashSet<>();
 
-  SharedBindings(Definitions definitions, String vhost) {
+  SharedBindings(Definitions definitions, String vhost, FieldTable arguments) {
+    group = String.valueOf(requireNonNull(arguments.get(Definition.Binding.SHARE_GROUP)).value());
     this.definitions = definitions;
     this.vhost = vhost;
   }
