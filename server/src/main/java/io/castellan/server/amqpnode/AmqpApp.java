@@ -28,7 +28,6 @@ import java.util.function.Consumer;
 final class AmqpApp {
   private final AmqpServer server;
   private final ManagementConsole console;
-  private volatile Set<String> plugins;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
   AmqpApp(
@@ -38,7 +37,6 @@ final class AmqpApp {
       BiConsumer<Lane, Throwable> onFailure,
       Consumer<ClusterMembership> onJoining)
       throws IOException, InterruptedException {
-    plugins = config.plugins();
     server =
         AmqpServer.start(config, cluster, Clock.SYSTEM, onFailure, onJoining, FrontEnds::start);
     List<AmqpConfig.Listener> listeners = config.managementListeners();
@@ -70,12 +68,7 @@ final class AmqpApp {
 
   /** Returns the enabled plug-ins, also those that open no port. */
   Set<String> plugins() {
-    return new TreeSet<>(plugins);
-  }
-
-  void setPlugins(Set<String> enabled) throws IOException {
-    server.setPlugins(enabled);
-    plugins = Set.copyOf(enabled);
+    return new TreeSet<>(server.broker().plugins());
   }
 
   /** Returns once the remaining nodes have the replicas of these. */

@@ -197,6 +197,14 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
           case "http" -> "HTTP API";
           case "https" -> "HTTP API over TLS (HTTPS)";
           case "http/prometheus" -> "Prometheus exporter API over HTTP";
+          case "mqtt" -> "MQTT";
+          case "mqtt/ssl" -> "MQTT over TLS";
+          case "stomp" -> "STOMP";
+          case "stomp/ssl" -> "STOMP over TLS";
+          case "http/web-mqtt" -> "MQTT over WebSockets";
+          case "https/web-mqtt" -> "MQTT over WebSockets and TLS (HTTPS)";
+          case "http/web-stomp" -> "STOMP over WebSockets";
+          case "https/web-stomp" -> "STOMP over WebSockets and TLS (HTTPS)";
           default -> "Prometheus exporter API over TLS (HTTPS)";
         };
     String host =
@@ -239,17 +247,22 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
   private synchronized Map<String, Object> applyPlugins() throws IOException {
     AmqpApp app = control.app();
     Set<String> before = runningPlugins(app);
+    Map<String, String> failures = Map.of();
     if (app != null) {
       Set<String> enabled =
           Plugins.withDependencies(Plugins.read(control.config().enabledPluginsFile()));
       enabled.removeIf(plugin -> !Plugins.isSupported(plugin));
       enabled.addAll(Plugins.fixed(control.config().environment()));
-      app.setPlugins(enabled);
+      failures = app.server().setPlugins(enabled);
     }
     Set<String> after = runningPlugins(app);
     return Map.of(
-        "started", after.stream().filter(plugin -> !before.contains(plugin)).toList(),
-        "stopped", before.stream().filter(plugin -> !after.contains(plugin)).toList());
+        "failed",
+        failures,
+        "started",
+        after.stream().filter(plugin -> !before.contains(plugin)).toList(),
+        "stopped",
+        before.stream().filter(plugin -> !after.contains(plugin)).toList());
   }
 
   private HttpRequestHandler command(Command command) {

@@ -1,6 +1,7 @@
 package io.castellan.server.startup;
 
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
@@ -86,6 +87,7 @@ final class ConfigChecker {
           open(listener.tls());
         }
       }
+      checkPlugins(amqp, warnings);
     }
     SchemaRegistryConfig registry = config.schemaRegistry();
     if (registry != null) {
@@ -98,6 +100,19 @@ final class ConfigChecker {
       open(console.tls());
     }
     return warnings;
+  }
+
+  private static void checkPlugins(AmqpConfig amqp, List<String> warnings) {
+    for (String plugin : amqp.plugins()) {
+      try {
+        amqp.pluginKeys().listeners(List.of(plugin)).forEach(listener -> open(listener.tls()));
+      } catch (ConfigException e) {
+        if (Plugins.fixed(amqp.environment()).contains(plugin)) {
+          throw e;
+        }
+        warnings.add("The node runs without " + plugin + ": " + e.getMessage());
+      }
+    }
   }
 
   private static void checkKraft(KraftConfig config) throws IOException {

@@ -1,7 +1,9 @@
 package io.castellan.server.startup;
 
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqp.config.MqttConfig;
 import io.castellan.server.amqp.config.Plugins;
+import io.castellan.server.amqp.config.StompConfig;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
@@ -17,6 +19,7 @@ import io.castellan.server.config.ZooTls;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +81,12 @@ final class OpenListeners {
       if (found.size() == before && config.plugins().contains(Plugins.MANAGEMENT)) {
         addAmqpPorts("AMQP's management port", config.managementListeners(), remedy);
       }
+      if (found.size() == before) {
+        addAmqpPorts(
+            "The listener for MQTT or STOMP",
+            config.pluginKeys().listeners(config.plugins()),
+            remedy);
+      }
     }
     String anonymous = config.anonymousUser();
     if (anonymous != null
@@ -88,6 +97,40 @@ final class OpenListeners {
           "The AMQP listener",
           config.listeners(),
           "Anyone can act as " + anonymous + ". Set anonymous_login_user = none");
+    }
+    if (config.plugins().contains(Plugins.MQTT) && config.pluginKeys().mqtt().allowAnonymous()) {
+      MqttConfig mqtt = config.pluginKeys().mqtt();
+      addDefaultUser(
+          config,
+          "MQTT",
+          mqtt.anonymousUser(),
+          mqtt.anonymousPassword(),
+          "Set mqtt.allow_anonymous = false");
+    }
+    if (config.plugins().contains(Plugins.STOMP)) {
+      StompConfig stomp = config.pluginKeys().stomp();
+      addDefaultUser(
+          config,
+          "STOMP",
+          stomp.defaultUser(),
+          stomp.defaultPassword(),
+          "Remove stomp.default_user and stomp.default_pass");
+    }
+  }
+
+  private void addDefaultUser(
+      AmqpConfig config, String protocol, @Nullable String user, String password, String remedy) {
+    if (user != null
+        && !user.isEmpty()
+        && !(user.equals("guest") && password.equals("guest"))
+        && !config.loopbackUsers().contains(user)) {
+      String suffix = protocol.toLowerCase(Locale.ROOT);
+      addAmqpPorts(
+          "The " + protocol + " listener",
+          config
+              .pluginKeys()
+              .listeners(config.plugins().stream().filter(name -> name.endsWith(suffix)).toList()),
+          "Anyone can act as " + user + ". " + remedy);
     }
   }
 

@@ -21,6 +21,7 @@ import io.castellan.server.amqp.frontend.FrontEnd;
 import io.castellan.server.amqp.listener.ClientListeners;
 import io.castellan.server.amqp.management.Management;
 import io.castellan.server.amqp.stream.KafkaBridge;
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
@@ -30,10 +31,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -121,9 +122,10 @@ public final class AmqpServer implements AutoCloseable {
     broker.shards().awaitLoaded();
     management.start();
     // The ports open last, because scripts and load balancers take an open port for a ready node.
-    setProtocols(config.plugins());
+    Set<String> plugins = new HashSet<>(config.plugins());
+    setProtocols(plugins);
     resumeListeners();
-    management.setPlugins(config.plugins());
+    management.setPlugins(plugins);
     transport.eventLoops().scheduleWithFixedDelay(connections::tick, 1, 1, TimeUnit.SECONDS);
     log.info("AMQP server started node={} addresses={}", config.nodeName(), addresses());
   }
@@ -195,28 +197,65 @@ public final class AmqpServer implements AutoCloseable {
     log.info("Left maintenance mode");
   }
 
-  /** Starts these plug-ins, and stops the others. It blocks. */
-  public void setPlugins(Set<String> plugins) throws IOException {
-    setProtocols(plugins);
-    management.setPlugins(plugins);
+  /**
+   * Starts these plug-ins, and stops the others. It blocks.
+   *
+   * @return why some of those for MQTT and STOMP have not started, by plug-in
+   */
+  public Map<String, String> setPlugins(Set<String> plugins) throws IOException {
+    Set<String> running = new HashSet<>(plugins);
+    Map<String, String> failures = setProtocols(running);
+    management.setPlugins(running);
+    return failures;
   }
 
-  private synchronized void setProtocols(Set<String> plugins) throws IOException {
+  /**
+   * Removes those that cannot start from the set, and returns why. Releases up to 0.4 ignored these
+   * plug-ins, so a node whose file lists them may share its host with a server on their ports.
+   */
+  private synchronized Map<String, String> setProtocols(Set<String> plugins) throws IOException {
+    Map<String, String> failures = new TreeMap<>();
     for (String plugin : Plugins.PROTOCOLS) {
       ClientKind kind =
           ClientKind.valueOf(plugin.replace("rabbitmq_", "").toUpperCase(Locale.ROOT));
-      if (closed || !plugins.contains(plugin)) {
-        Optional.ofNullable(listeners.remove(kind)).ifPresent(ClientListeners::close);
-        continue;
-      } else if (!listeners.containsKey(kind)) {
-        FrontEnd frontEnd =
-            frontEnds.computeIfAbsent(
-                plugin.replace("web_", ""), name -> factory.start(name, broker));
-        addListeners(kind, config.pluginKeys().port(plugin), frontEnd);
+      try {
+        if (closed || !plugins.contains(plugin)) {
+          stopProtocol(kind);
+        } else if (!listeners.containsKey(kind)) {
+          startProtocol(kind, plugin, plugins);
+        }
+      } catch (IOException | ConfigException e) {
+        stopProtocol(kind);
+        if (Plugins.fixed(config.environment()).contains(plugin)) {
+          throw e;
+        }
+        log.error("The node runs without {}: {}", plugin, e.getMessage());
+        plugins.remove(plugin);
+        failures.put(plugin, String.valueOf(e.getMessage()));
       }
-      if (!connections.isSuspended()) {
-        requireNonNull(listeners.get(kind)).resume();
-      }
+    }
+    return failures;
+  }
+
+  private void startProtocol(ClientKind kind, String plugin, Set<String> plugins)
+      throws IOException {
+    String base = plugin.replace("web_", "");
+    if (!plugins.contains(base)) {
+      throw new IOException("It needs " + base);
+    }
+    PluginPort port = config.pluginKeys().port(plugin);
+    addListeners(kind, port, frontEnds.computeIfAbsent(base, name -> factory.start(name, broker)));
+    if (!connections.isSuspended()) {
+      requireNonNull(listeners.get(kind)).resume();
+    }
+  }
+
+  private void stopProtocol(ClientKind kind) {
+    ClientListeners ports = listeners.remove(kind);
+    if (ports != null) {
+      ports.suspend();
+      connections.shutDown(kind).completeOnTimeout(null, DRAIN_MS, TimeUnit.MILLISECONDS).join();
+      ports.close();
     }
   }
 

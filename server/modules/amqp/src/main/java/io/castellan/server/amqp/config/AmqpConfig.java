@@ -105,7 +105,7 @@ public final class AmqpConfig {
     enabledPluginsFile = environment.enabledPluginsFile();
     cookieFile = environment.cookieFile();
     cookie = environment.cookie();
-    plugins = readPlugins(settings, environment);
+    Set<String> enabled = readPlugins(settings, environment);
     formation = ClusterFormation.read(settings, environment);
 
     ListenerKeys addresses = new ListenerKeys(settings, settings.get("castellan.default_ip"));
@@ -126,8 +126,6 @@ public final class AmqpConfig {
                 .orElse(defaultClusterPort(listeners)));
     clusterTls = DistributionTls.ofNode(environment, settings);
     socketOptions = addresses.socketOptions("tcp_listen_options");
-    pluginKeys = new PluginKeys(settings, addresses, offset);
-    pluginKeys.check(plugins);
     proxyProtocol = settings.flag("proxy_protocol", false);
 
     frameMax =
@@ -215,6 +213,16 @@ public final class AmqpConfig {
             .map(s -> ("/" + s.unquoted()).replaceAll("/+", "/").replaceAll("/$", ""))
             .orElse("");
 
+    pluginKeys = new PluginKeys(settings, addresses, offset, anonymousUser, anonymousPassword);
+    Map<String, List<Listener>> taken =
+        new HashMap<>(
+            Map.of(
+                Plugins.MANAGEMENT, managementListeners, Plugins.PROMETHEUS, prometheusListeners));
+    taken.keySet().retainAll(enabled);
+    taken.put("AMQP", listeners);
+    taken.put("the listener for nodes and tools", List.of(new Listener(clusterAddress, null)));
+    plugins = pluginKeys.usable(enabled, Plugins.fixed(this.environment), taken);
+
     terms = settings.terms();
     shovelsPredeclared = settings.flag("shovel.topology.predeclared", false);
     if (plugins.contains(Plugins.SHOVEL)) {
@@ -222,7 +230,7 @@ public final class AmqpConfig {
     } else if (terms.containsKey(ShovelSettings.SHOVELS)) {
       settings.warn("The static shovels do not run, because " + Plugins.SHOVEL + " is not enabled");
     }
-    UnsupportedKeys.check(settings);
+    UnsupportedKeys.check(settings, "");
     warnings = settings.warnings();
   }
 

@@ -1,5 +1,6 @@
 package io.castellan.server.amqp.config;
 
+import io.castellan.server.config.ConfigException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ final class AmqpSettings {
   private final Set<String> known = new HashSet<>();
   private final Set<Setting> translated = new HashSet<>();
   private final Map<String, ErlangTerm> terms = new HashMap<>();
+  private final Map<String, ConfigException> pluginErrors = new HashMap<>();
   private final List<Path> files = new ArrayList<>();
   private final List<String> warnings = new ArrayList<>();
 
@@ -36,6 +38,11 @@ final class AmqpSettings {
   /** Returns the Erlang parameters that have no keys, by {@code application:name}. */
   Map<String, ErlangTerm> terms() {
     return terms;
+  }
+
+  /** Returns the errors in Erlang terms that matter only once their plug-in is enabled. */
+  Map<String, ConfigException> pluginErrors() {
+    return pluginErrors;
   }
 
   boolean isTranslated(Setting setting) {
@@ -88,6 +95,11 @@ final class AmqpSettings {
 
   int number(String key, int fallback, int min, int max) {
     return get(key).map(setting -> (int) setting.number(min, max)).orElse(fallback);
+  }
+
+  /** Like {@link #number}, for a limit that RabbitMQ accepts beyond what can have an effect. */
+  int capped(String key, int fallback, int min, int max) {
+    return get(key).map(s -> (int) Math.min(max, s.number(min, Long.MAX_VALUE))).orElse(fallback);
   }
 
   String choice(String key, List<String> defaultFirst) {

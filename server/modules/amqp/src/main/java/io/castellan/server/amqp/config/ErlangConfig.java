@@ -1,6 +1,7 @@
 package io.castellan.server.amqp.config;
 
 import io.castellan.server.amqp.config.ErlangTerm.Kind;
+import io.castellan.server.config.ConfigException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -53,10 +54,26 @@ final class ErlangConfig {
           Map.entry("kernel.inet_dist_use_interface", "distribution.listener.interface"),
           Map.entry("kernel.inet_dist_listen_min", "distribution.listener.port_range.min"),
           Map.entry("kernel.inet_dist_listen_max", "distribution.listener.port_range.max"),
+          Map.entry("stomp.default_user.login", "stomp.default_user"),
+          Map.entry("stomp.default_user.passcode", "stomp.default_pass"),
           Map.entry("ssl.protocol_version", "ssl.versions"),
           // These name groups of keys, and mean nothing to RabbitMQ as parameters.
           Map.entry("listeners", "rabbit.listeners"),
           Map.entry("management", "rabbit.management"));
+
+  /** The parameters of {@link Plugins#PROTOCOLS}. */
+  private static final Map<String, String> PLUGIN_RENAMED =
+      Map.of(
+          "tcp_listeners",
+          "listeners.tcp",
+          "ssl_listeners",
+          "listeners.ssl",
+          "tcp_config",
+          "tcp",
+          "ssl_config",
+          "ssl",
+          "cowboy_ws_opts",
+          "ws_opts");
 
   private final AmqpSettings settings;
 
@@ -91,6 +108,13 @@ final class ErlangConfig {
     if (parameter.equals(ShovelSettings.SHOVELS) || parameter.equals(ShovelSettings.TLS_OPTIONS)) {
       settings.terms().put(parameter, value);
       return;
+    } else if (Plugins.PROTOCOLS.contains(application)) {
+      try {
+        new ErlangConfig(settings).translatePlugin(application, name, value);
+      } catch (ConfigException e) {
+        settings.pluginErrors().putIfAbsent(application, e);
+      }
+      return;
     } else if (!PREFIXES.containsKey(application) && !application.matches("kernel|ssl")) {
       settings.putTranslated(new Setting(parameter, "", value.origin()));
       return;
@@ -106,15 +130,7 @@ final class ErlangConfig {
 
   private void translate(String key, String name, ErlangTerm value) {
     switch (key) {
-      case "listeners.tcp", "listeners.ssl" -> {
-        List<ErlangTerm> listeners = listOrNone(key, name, value);
-        for (int i = 0; i < listeners.size(); i++) {
-          put(
-              key + "." + (i == 0 ? "default" : i + 1),
-              address(listeners.get(i)),
-              listeners.get(i));
-        }
-      }
+      case "listeners.tcp", "listeners.ssl" -> listeners(key, name, value);
       case "loopback_users", "default_user_tags" ->
           listOrNone(key, name, value)
               .forEach(item -> put(key + "." + item.scalar("each of " + name), "true", item));
@@ -149,6 +165,31 @@ final class ErlangConfig {
             value);
       }
       default -> flatten(key, value);
+    }
+  }
+
+  private void translatePlugin(String plugin, String name, ErlangTerm value) {
+    String key = PluginKeys.prefix(plugin) + "." + PLUGIN_RENAMED.getOrDefault(name, name);
+    settings.remove(key);
+    boolean empty = !value.isScalar() && value.items().isEmpty();
+    if (name.endsWith("_listeners")) {
+      listeners(key, name, value);
+    } else if (empty && name.equals("tcp_config")) {
+      put(key + ".listener", "none", value);
+    } else if (empty && name.equals("default_user")) {
+      put(key, "", value); // Nobody, instead of guest.
+    } else if (name.equals("message_interceptors")
+        && value.properties(name).containsKey("rabbit_mqtt_msg_interceptor_client_id")) {
+      put(key + ".incoming.set_client_id_annotation.enabled", "true", value);
+    } else {
+      flatten(key, value);
+    }
+  }
+
+  private void listeners(String key, String name, ErlangTerm value) {
+    List<ErlangTerm> listeners = listOrNone(key, name, value);
+    for (int i = 0; i < listeners.size(); i++) {
+      put(key + "." + (i == 0 ? "default" : i + 1), address(listeners.get(i)), listeners.get(i));
     }
   }
 

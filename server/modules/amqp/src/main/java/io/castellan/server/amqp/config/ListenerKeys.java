@@ -42,13 +42,34 @@ final class ListenerKeys {
 
   /** Returns the listeners of a WebSocket plug-in. A secure one does not replace the plain one. */
   List<Listener> web(String prefix, int plainPort, int securePort) {
-    List<Listener> listeners = http(prefix, securePort);
-    if (settings.isNone(prefix + ".tcp.listener")) {
-      listeners.removeIf(listener -> listener.tls() == null);
-    } else if (listeners.stream().allMatch(listener -> listener.tls() != null)) {
-      listeners.addAll(0, plainDefault(prefix, plainPort));
+    List<Listener> listeners = new ArrayList<>();
+    webAddress(prefix + ".tcp", settings.get(prefix + ".port", prefix + ".tcp.port"), plainPort)
+        .ifPresent(address -> listeners.add(new Listener(address, null)));
+    String ssl = prefix + ".ssl";
+    TlsOptions tls = new TlsOptions(settings, ssl);
+    Optional<InetSocketAddress> secure = webAddress(ssl, settings.get(ssl + ".port"), securePort);
+    Optional<Setting> cause = settings.get(ssl + ".port", ssl + ".listener", ssl + ".certfile");
+    if (secure.isPresent() && cause.isPresent()) {
+      listeners.add(new Listener(secure.get(), tls.forListener(cause.get())));
     }
     return List.copyOf(listeners);
+  }
+
+  /** Reads {@code listener}, which is an address or none, and the keys that override its parts. */
+  private Optional<InetSocketAddress> webAddress(
+      String prefix, Optional<Setting> port, int defaultPort) {
+    Optional<Setting> host = settings.get(prefix + ".ip");
+    Optional<Setting> listener = settings.get(prefix + ".listener");
+    if (listener.isPresent() && listener.get().is("none")) {
+      return Optional.empty();
+    }
+    InetSocketAddress base =
+        listener.map(this::address).orElseGet(() -> address(host, defaultPort));
+    int number = port.map(Setting::port).orElse(base.getPort());
+    return Optional.of(
+        host.isPresent()
+            ? address(host, number)
+            : new InetSocketAddress(base.getAddress(), number));
   }
 
   List<Listener> tcp(String prefix, Supplier<InetSocketAddress> fallback) {

@@ -61,7 +61,7 @@ public final class Plugins {
           auth_backend_oauth2 aws event_exchange exchange_federation federation federation_common
           federation_management federation_prometheus jms_topic_exchange peer_discovery_aws
           peer_discovery_consul peer_discovery_etcd queue_federation
-          random_exchange recent_history_exchange sharding stomp
+          random_exchange recent_history_exchange sharding
           stream stream_management top tracing trust_store web_mqtt_examples web_stomp_examples
           """);
 

@@ -26,7 +26,7 @@ public record StompConfig(
         settings.flag("stomp.default_nack_requeue", true),
         settings.flag("stomp.implicit_connect", false),
         settings.flag("stomp.hide_server_info", false),
-        settings.number("stomp.max_frame_size", 4 << 20, 1, 512 << 20),
+        settings.capped("stomp.max_frame_size", 4 << 20, 1, 512 << 20),
         settings.flag("stomp.ssl_cert_login", false),
         settings.flag("web_stomp.use_http_auth", false),
         settings.number("stomp.login_timeout", 10_000, 1, Integer.MAX_VALUE));

@@ -12,7 +12,7 @@ final class UnsupportedKeys {
   /** Keys that ask for what Castellan always does. */
   private static final String SATISFIED =
       """
-      deprecated_features.permit.* log.console tcp_listen_options.nodelay cluster_formation.node_type
+      deprecated_features.permit.* log.console *tcp_listen_options.nodelay cluster_formation.node_type
       *.honor_cipher_order *.honor_ecc_order *.secure_renegotiate *.client_renegotiation
       message_interceptors.incoming.set_header_timestamp.incoming
       """;
@@ -24,7 +24,7 @@ final class UnsupportedKeys {
           "weak passwords would be accepted",
           "management.disable_basic_auth management.restrictions.* management.require_auth_for_api_reference prometheus.authentication.enabled",
           "the HTTP API would be more open than configured",
-          "tcp_listen_options.ip *.ifaddr* *.bind_to_device *.netns kernel.inet_dist_listen_options.ip kernel.inet_default_listen_options.ip",
+          "tcp_listen_options.ip mqtt.tcp_listen_options.ip stomp.tcp_listen_options.ip *.ifaddr* *.bind_to_device *.netns kernel.inet_dist_listen_options.ip kernel.inet_default_listen_options.ip",
           "the port would be open on other interfaces. Give the listener an address",
           "*.crl_sources.* *.crl_cache.*",
           "revoked certificates would be accepted",
@@ -44,11 +44,13 @@ final class UnsupportedKeys {
           metadata_store.* classic_queue.* vhost_restart_strategy ranch_connection_max
           ssl_handshake_timeout ssl_allow_poodle_attack collect_statistics management_agent.* *.compress
           *.idle_timeout *.inactivity_timeout *.request_timeout *.shutdown_timeout *.max_keepalive
-          management.ssl.backlog prometheus.ssl.backlog management.delegate_count management.db_cache_multiplier
+          management.delegate_count management.db_cache_multiplier
           management.rates_mode management.sample_retention_policies.* management.disable_stats
           management.enable_queue_totals definitions.hashing.* definitions.tls.*
           *.depth *.dh *.dhfile *.supported_groups.* *.reuse_sessions *.log_alert *.log_level *.bypass_pem_cache
-          *.cowboy_opts.* *.hibernate_after *.handshake_timeout *.num_acceptors
+          *.cowboy_opts.* *.hibernate_after *.handshake_timeout *.num_acceptors *.num_acceptors.*
+          *.num_tcp_acceptors *.num_ssl_acceptors *.tcp_listen_options* *.ssl.backlog *.use_file_handle_cache
+          mqtt.retained_message_store_dets_sync_interval
           """,
           "they tune RabbitMQ's runtime",
           "cluster_formation.k8s.*",
@@ -61,7 +63,7 @@ final class UnsupportedKeys {
           """,
           "Castellan replicates every durable queue, and the majority of nodes keeps serving",
           """
-          mqtt.* web_mqtt.* stomp.* web_stomp.* stream.* amqp1_0.* session_max_per_connection link_max_per_session
+          stream.* amqp1_0.* session_max_per_connection link_max_per_session
           auth_ldap.* auth_http.* auth_oauth2.* auth_cache.* trust_store.* federation.* aws.*
           management.oauth_* management.enable_uaa management.uaa_* event_exchange.* tracing.*
           """,
@@ -71,7 +73,7 @@ final class UnsupportedKeys {
           cluster_exchange_limit cluster_queue_limit product.* motd_file exchange_types.* queue_types.*
           runtime_parameters.* message_interceptors.* cluster_tags.* node_tags.* management.cors.*
           management.csp.* management.hsts.* management.headers.* management.login_session_timeout
-          prometheus.path prometheus.filter_* shovel.*
+          prometheus.path prometheus.filter_* shovel.* web_stomp.sockjs_opts.*
           """,
           "Castellan does not have these features");
 
@@ -80,12 +82,13 @@ final class UnsupportedKeys {
   /**
    * Adds one warning for each reason to ignore keys.
    *
+   * @param plugin one of {@link Plugins#PROTOCOLS} for its keys, or empty for all others
    * @throws ConfigException for an unknown key, or one that is not safe to ignore
    */
-  static void check(AmqpSettings settings) {
+  static void check(AmqpSettings settings, String plugin) {
     Map<String, List<String>> ignored = new LinkedHashMap<>();
     for (Setting setting : settings.unread()) {
-      if (matches(SATISFIED, setting.key())) {
+      if (!PluginKeys.owner(setting).equals(plugin) || matches(SATISFIED, setting.key())) {
         continue;
       }
       String refusal = reason(REFUSED, setting.key());

@@ -141,9 +141,9 @@ public final class AmqpConnection extends ChannelInboundHandlerAdapter implement
       return header[5] == 1 ? "AMQP 1.0" : "another version of AMQP";
     }
     return text.contains("MQ")
-        ? "MQTT"
+        ? "MQTT, for which rabbitmq_mqtt opens another port"
         : text.matches("(?s)(CONNECT|STOMP)\\r?\\n.*")
-            ? "STOMP"
+            ? "STOMP, for which rabbitmq_stomp opens another port"
             : text.matches("(?s)[A-Z]+ .*") ? "HTTP" : header[0] == 22 ? "TLS" : "another protocol";
   }
 

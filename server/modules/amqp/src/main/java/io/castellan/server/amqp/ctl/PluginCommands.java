@@ -92,6 +92,7 @@ final class PluginCommands {
     SortedSet<String> names = new TreeSet<>(Plugins.OPTIONAL);
     names.addAll(Plugins.BUILT_IN);
     names.addAll(Plugins.SHOVELS);
+    names.addAll(Plugins.PROTOCOLS);
     return names;
   }
 
@@ -218,7 +219,7 @@ final class PluginCommands {
 
   private static void apply(CliContext s, State state, SortedSet<String> next) {
     if (!next.equals(state.enabled())) {
-      write(s, state, next);
+      write(s, state.file(), state.enabled(), next);
     }
     SortedSet<String> before = state.effective(state.enabled());
     SortedSet<String> after = state.effective(next);
@@ -226,7 +227,7 @@ final class PluginCommands {
     List<String> disabled = before.stream().filter(name -> !after.contains(name)).toList();
     boolean online = state.running() != null;
     if (online) {
-      NodeClient.body(s.client().send("PUT", ROUTE, ""));
+      applyOnline(s, state, next);
     }
     StringBuilder text =
         new StringBuilder(
@@ -253,9 +254,28 @@ final class PluginCommands {
     s.result(text.toString(), json);
   }
 
-  private static void write(CliContext s, State state, Set<String> next) {
-    Path file = state.file();
-    if (!Plugins.read(file).equals(state.enabled())) {
+  /** Takes the change back if a plug-in that the command names cannot start. */
+  private static void applyOnline(CliContext s, State state, Set<String> next) {
+    JsonNode failed = NodeClient.body(s.client().send("PUT", ROUTE, "")).path("failed");
+    Set<String> named =
+        s.args().command().equals("disable")
+            ? Set.of()
+            : Plugins.withDependencies(s.args().has("all") ? next : s.args().values());
+    for (var failure : failed.properties()) {
+      String text = failure.getKey() + " cannot start: " + failure.getValue().asText();
+      if (named.contains(failure.getKey())) {
+        if (!next.equals(state.enabled())) {
+          write(s, state.file(), next, state.enabled());
+          NodeClient.body(s.client().send("PUT", ROUTE, ""));
+        }
+        throw CliFailure.error(CliFailure.SOFTWARE, text);
+      }
+      s.err().println("Warning: " + text);
+    }
+  }
+
+  private static void write(CliContext s, Path file, Set<String> old, Set<String> next) {
+    if (!Plugins.read(file).equals(old)) {
       throw CliFailure.error(
           CliFailure.CONFIG,
           file + " is not the file that " + s.node() + " reads. Run this command on its host");

@@ -4,6 +4,7 @@ import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqp.config.MqttConfig;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.LostRecords;
@@ -50,14 +51,20 @@ public final class ClientLogin {
     return check(client, mechanism, user, password, true);
   }
 
-  /** Logs in as {@code anonymous_login_user}. */
+  /** Logs in as {@code anonymous_login_user}, or as {@code mqtt.default_user}. */
   public static String anonymously(ClientSocket client) {
-    String user = client.broker.config().anonymousUser();
+    AmqpConfig node = client.broker.config();
+    MqttConfig mqtt = client.kind().protocol().equals("mqtt") ? node.pluginKeys().mqtt() : null;
+    String user = mqtt == null ? node.anonymousUser() : mqtt.anonymousUser();
     if (user == null) {
       throw refuse(
           client, "ANONYMOUS", "", "it has no user name, and anonymous_login_user is none");
     }
-    return implicitly(client, "ANONYMOUS", user, client.broker.config().anonymousPassword());
+    return implicitly(
+        client,
+        "ANONYMOUS",
+        user,
+        mqtt == null ? node.anonymousPassword() : mqtt.anonymousPassword());
   }
 
   /** Needs no password, because the TLS handshake has verified the certificate. */

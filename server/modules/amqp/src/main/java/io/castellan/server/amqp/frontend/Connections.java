@@ -22,6 +22,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,12 +46,17 @@ public final class Connections {
   private static final String MAINTENANCE = "Node was put into maintenance mode";
   private static final String SHUTDOWN = "broker forced connection closure with reason 'shutdown'";
   private static final String EXPELLED = "the cluster has marked this node as down";
+  private static final Pattern PEER_PORT = Pattern.compile(":(\\d{1,5}) -> ");
 
   private final AmqpBroker broker;
   private final Set<ClientSocket> all = ConcurrentHashMap.newKeySet();
   private final Map<List<String>, Integer> counts = new HashMap<>();
   private final Map<String, Map<Source, ChannelCounters>> totals = new HashMap<>();
   private final Map<String, Traffic> otherTraffic = new HashMap<>();
+
+  /** The traffic of deleted vhosts and that of no channel, by protocol. */
+  private final Map<String, Traffic> otherByProtocol = new HashMap<>();
+
   private long connectionsOpened;
   private long channelsOpened;
   private long channelsClosed;
@@ -61,7 +68,7 @@ public final class Connections {
 
   public Connections(AmqpBroker broker) {
     this.broker = broker;
-    broker.onAlarm(() -> forEach(connection -> connection.input.onAlarm()));
+    broker.onAlarm(() -> forEach(all, connection -> connection.input.onAlarm()));
     broker
         .catalog()
         .onExclusivesLost(
@@ -209,10 +216,13 @@ public final class Connections {
   /** Counts traffic that belongs to no channel. */
   public synchronized void addTraffic(String vhost, Traffic traffic) {
     otherTraffic.merge(vhost, traffic, Traffic::plus);
+    otherByProtocol.merge(ClientKind.AMQP.protocol(), traffic, Traffic::plus);
   }
 
   private synchronized void retireTraffic(String vhost) {
-    Optional.ofNullable(traffic().get(vhost)).ifPresent(traffic -> addTraffic("", traffic));
+    Optional.ofNullable(traffic().get(vhost))
+        .ifPresent(traffic -> otherTraffic.merge("", traffic, Traffic::plus));
+    addByProtocol(totals.getOrDefault(vhost, Map.of()), otherByProtocol);
     totals.remove(vhost);
     otherTraffic.remove(vhost);
   }
@@ -228,6 +238,19 @@ public final class Connections {
     return sums;
   }
 
+  /** Returns the traffic since the node started, by the label of its protocol. */
+  public synchronized Map<String, Traffic> trafficByProtocol() {
+    Map<String, Traffic> sums = new HashMap<>(otherByProtocol);
+    totals.values().forEach(sources -> addByProtocol(sources, sums));
+    return sums;
+  }
+
+  private static void addByProtocol(
+      Map<Source, ChannelCounters> sources, Map<String, Traffic> sums) {
+    sources.forEach(
+        (source, counters) -> sums.merge(source.protocol, counters.snapshot(), Traffic::plus));
+  }
+
   public synchronized Churn churn() {
     return new Churn(
         connectionsOpened,
@@ -237,13 +260,37 @@ public final class Connections {
   }
 
   public CompletableFuture<List<ConnectionInfo>> describe() {
-    return select(info -> true, connection -> {});
+    return describe("", info -> true);
+  }
+
+  /** Describes the open connections that match. A name, unless it is empty, makes that cheap. */
+  public CompletableFuture<List<ConnectionInfo>> describe(
+      String name, Predicate<ConnectionInfo> filter) {
+    return select(named(name), filter, connection -> {});
+  }
+
+  private Collection<ClientSocket> named(String name) {
+    if (name.isEmpty()) {
+      return all;
+    }
+    Matcher peerPort = PEER_PORT.matcher(name);
+    int port = peerPort.find() ? Integer.parseInt(peerPort.group(1)) : -1;
+    return all.stream()
+        .filter(client -> client.peer.getPort() == port && client.name().equals(name))
+        .toList();
   }
 
   /** Closes the open connections that match with 320, and completes with those. */
   public CompletableFuture<List<ConnectionInfo>> close(
       Predicate<ConnectionInfo> filter, String reason) {
+    return close("", filter, reason);
+  }
+
+  /** Closes only the connections of a name, unless it is empty. */
+  public CompletableFuture<List<ConnectionInfo>> close(
+      String name, Predicate<ConnectionInfo> filter, String reason) {
     return select(
+        named(name),
         filter,
         connection ->
             connection.protocol().fail(new AmqpException(ReplyCode.CONNECTION_FORCED, reason)));
@@ -251,12 +298,18 @@ public final class Connections {
 
   /** Closes every connection, and completes when what they have sent is stored. */
   public CompletableFuture<Void> shutDown() {
-    return closeAll(SHUTDOWN);
+    return closeAll(all, SHUTDOWN);
+  }
+
+  /** Like {@link #shutDown()}, for the clients of a plug-in that is being disabled. */
+  public CompletableFuture<Void> shutDown(ClientKind kind) {
+    return closeAll(
+        all.stream().filter(client -> client.kind() == kind).toList(), "the plug-in was disabled");
   }
 
   /** Like {@link #shutDown}, for a node that enters maintenance mode. */
   public CompletableFuture<Void> drain() {
-    return closeAll(MAINTENANCE);
+    return closeAll(all, MAINTENANCE);
   }
 
   /** Returns whether a connection is closed because the node stops or enters maintenance mode. */
@@ -264,19 +317,23 @@ public final class Connections {
     return error.detail().equals(SHUTDOWN) || error.detail().equals(MAINTENANCE);
   }
 
-  private CompletableFuture<Void> closeAll(String reason) {
+  private static CompletableFuture<Void> closeAll(Collection<ClientSocket> clients, String reason) {
     CompletableFuture<?>[] ended =
-        all.stream().map(ClientSocket::ended).toArray(CompletableFuture<?>[]::new);
+        clients.stream().map(ClientSocket::ended).toArray(CompletableFuture<?>[]::new);
     forEach(
+        clients,
         connection ->
             connection.protocol().fail(new AmqpException(ReplyCode.CONNECTION_FORCED, reason)));
     return CompletableFuture.allOf(ended);
   }
 
   private CompletableFuture<List<ConnectionInfo>> select(
-      Predicate<ConnectionInfo> filter, Consumer<ClientSocket> action) {
+      Collection<ClientSocket> clients,
+      Predicate<ConnectionInfo> filter,
+      Consumer<ClientSocket> action) {
     Collection<ConnectionInfo> selected = new ConcurrentLinkedQueue<>();
     return forEach(
+            clients,
             connection -> {
               ConnectionInfo info = connection.isOpen() ? connection.protocol().describe() : null;
               if (info != null && filter.test(info)) {
@@ -287,9 +344,10 @@ public final class Connections {
         .thenApply(unused -> List.copyOf(selected));
   }
 
-  private CompletableFuture<Void> forEach(Consumer<ClientSocket> action) {
+  private static CompletableFuture<Void> forEach(
+      Collection<ClientSocket> clients, Consumer<ClientSocket> action) {
     return CompletableFuture.allOf(
-        all.stream()
+        clients.stream()
             .collect(Collectors.groupingBy(connection -> connection.worker.loop()))
             .entrySet()
             .stream()

@@ -109,9 +109,19 @@ public final class ClientListeners implements AutoCloseable {
 
           private void accept(Channel socket, InetSocketAddress peer, InetSocketAddress local) {
             if (tls != null) {
+              expect(socket, WrongPort.TLS, peer);
               new ListenerTlsMode(tls, false).prepare(socket, TlsHandshakeListener.NO_OP);
             }
+            expect(socket, config.web() == null ? kind.label() : WrongPort.HTTP, peer);
             connections.accept(kind, socket, peer, local, frontEnd);
+          }
+
+          private void expect(Channel socket, String protocol, InetSocketAddress peer) {
+            // AMQP answers other protocols with its own header.
+            if (kind != ClientKind.AMQP) {
+              String port = kind.label() + (tls == null ? " without TLS" : " over TLS");
+              socket.pipeline().addLast(new WrongPort(protocol, port, peer));
+            }
           }
         });
   }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the header of the PROXY protocol, version 1 or 2, in which a load balancer names the client
- * before any byte of TLS or AMQP. Owned by the connection's event loop.
+ * before any byte of TLS or its protocol. Owned by the connection's event loop.
  */
 public final class ProxyHeader extends SimpleChannelInboundHandler<HAProxyMessage> {
   private static final Logger log = LoggerFactory.getLogger(ProxyHeader.class);
@@ -73,13 +73,13 @@ public final class ProxyHeader extends SimpleChannelInboundHandler<HAProxyMessag
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (!(cause instanceof IOException) && timeout.cancel(false)) {
       log.warn(
-          "Refused an AMQP connection without a valid PROXY header. With proxy_protocol = true, connect through the load balancer client={}",
+          "Refused a connection without a valid PROXY header. With proxy_protocol = true, connect through the load balancer client={}",
           context.channel().remoteAddress());
     }
     context.close();
   }
 
-  /** Netty's decoder would wait for the end of a line, while an AMQP client waits for an answer. */
+  /** Netty's decoder would wait for the end of a line, while a client waits for an answer. */
   private static final class Decoder extends HAProxyMessageDecoder {
     private boolean checked;
 

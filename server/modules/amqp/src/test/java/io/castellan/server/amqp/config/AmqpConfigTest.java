@@ -357,7 +357,8 @@ class AmqpConfigTest {
     assertEquals(1 << 20, config.memoryLimitBytes());
     assertEquals(List.of("a@b", "c@d.e"), config.formation().peers());
     assertEquals(List.of(file), config.definitions());
-    assertTrue(config.warnings().toString().contains("rabbitmq_mqtt:default_user"));
+    assertTrue(
+        config.warnings().toString().contains("rabbitmq_mqtt is enabled: mqtt.default_user"));
   }
 
   @ParameterizedTest
@@ -615,6 +616,107 @@ class AmqpConfigTest {
     assertTrue(refusal().contains("advanced.config: line 2: "), this::refusal);
     assertTrue(refusal().contains(expected), this::refusal);
     assertFalse(refusal().contains("secret"), this::refusal);
+  }
+
+  @Test
+  void readsTheKeysOfMqttAndStomp() throws IOException {
+    write("enabled_plugins", "[rabbitmq_web_mqtt,rabbitmq_web_stomp].");
+    AmqpConfig config =
+        load(
+            """
+            mqtt.default_user = device
+            mqtt.subscription_ttl = 1800000
+            mqtt.prefetch = 100000
+            mqtt.listeners.ssl = none
+            mqtt.tcp_listen_options.nodelay = true
+            mqtt.tcp_listen_options.linger.on = true
+            stomp.listeners.tcp = none
+            stomp.num_acceptors.tcp = 10
+            web_mqtt.tcp.listener = 127.0.0.1:2
+            web_mqtt.ssl.listener = none
+            web_mqtt.allow_origins.1 = https://app.example:443/
+            web_mqtt.ws_opts.compress = true
+            web_stomp.port = 3
+            web_stomp.cowboy_opts.max_keepalive = 10
+            web_stomp.ssl.backlog = 1024
+            web_stomp.ssl.certfile = FILE
+            """
+                .replace("FILE", write("server.pem", "").toString()));
+
+    PluginKeys keys = config.pluginKeys();
+    assertEquals(
+        List.of("*:1883", "127.0.0.1:2", "*:3", "*:15673"),
+        addresses(keys.listeners(config.plugins())));
+    assertEquals("device", keys.mqtt().anonymousUser());
+    assertEquals(1800, keys.mqtt().maxSessionSeconds());
+    assertEquals(65_535, keys.mqtt().prefetch());
+    assertEquals(
+        List.of("https://app.example"),
+        requireNonNull(keys.port(Plugins.WEB_MQTT).web()).origins());
+    assertEquals(4, config.warnings().stream().filter(line -> line.contains("they tune")).count());
+  }
+
+  @Test
+  void readsTheErlangTermsOfMqttAndStomp() throws IOException {
+    write("enabled_plugins", "[rabbitmq_web_mqtt,rabbitmq_web_stomp].");
+    write(
+        "advanced.config",
+        """
+        [{rabbitmq_mqtt, [{allow_anonymous, false}, {subscription_ttl, undefined}, {ssl_listeners, []},
+                          {tcp_listeners, [{"127.0.0.1", 1}]}, {tcp_listen_options, [binary, {packet, raw}]},
+                          {message_interceptors, [{rabbit_mqtt_msg_interceptor_client_id, #{}}]}]},
+         {rabbitmq_stomp, [{default_user, [{login, "u"}, {passcode, "p"}]}, {trailing_lf, true}]},
+         {rabbitmq_web_mqtt, [{tcp_config, []}, {ssl_config, []}]},
+         {rabbitmq_web_stomp, [{tcp_config, [{port, 2}, {ip, {127,0,0,1}}]},
+                               {cowboy_ws_opts, [{max_frame_size, 500}]}]}].
+        """);
+    AmqpConfig config = load("mqtt.listeners.tcp.1 = 9");
+
+    PluginKeys keys = config.pluginKeys();
+    assertEquals(Set.copyOf(Plugins.PROTOCOLS), config.plugins(), config.warnings()::toString);
+    assertEquals(
+        List.of("127.0.0.1:1", "*:61613", "127.0.0.1:2"),
+        addresses(keys.listeners(config.plugins())));
+    assertFalse(keys.mqtt().allowAnonymous());
+    assertTrue(keys.mqtt().annotatesClientId());
+    assertEquals(MqttConfig.FOREVER, keys.mqtt().maxSessionSeconds());
+    assertEquals("u:p", keys.stomp().defaultUser() + ":" + keys.stomp().defaultPassword());
+    assertEquals(500, requireNonNull(keys.port(Plugins.WEB_STOMP).web()).maxFrameBytes());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          mqtt.allow_anonymus = false             | Did you mean mqtt.allow_anonymous?
+          mqtt.prefetch = many                    | must be a whole number
+          mqtt.listeners.ssl.1 = 8883             | needs ssl_options.certfile
+          mqtt.listeners.tcp.1 = 127.0.0.1:5672   | rabbitmq_mqtt and AMQP both have the port 5672
+          web_mqtt.tcp.port = 1883                | rabbitmq_web_mqtt and rabbitmq_mqtt both have
+          web_mqtt.allow_origins.1 = app.example  | one origin
+          web_mqtt.ws_path = ws                   | starts with /
+          {tcp_listeners, 1883}                   | must be a list
+          {tcp_listen_options, [{ip, {1,2,3,4}}]} | open on other interfaces
+          """)
+  void wrongKeyStopsOnlyItsPluginUnlessAnOptionAsksForIt(String line, String expected)
+      throws IOException {
+    if (line.startsWith("{")) {
+      write("advanced.config", "[{rabbitmq_mqtt, [" + line + "]}].");
+    } else {
+      write("rabbitmq.conf", line);
+    }
+    assertFalse(AmqpConfig.load(variables).warnings().toString().contains(expected));
+
+    write("enabled_plugins", "[rabbitmq_web_mqtt,rabbitmq_stomp].");
+    AmqpConfig config = AmqpConfig.load(variables);
+    assertEquals(
+        line.startsWith("web") ? Set.of(Plugins.MQTT, Plugins.STOMP) : Set.of(Plugins.STOMP),
+        config.plugins());
+    assertTrue(config.warnings().toString().contains(expected), config.warnings()::toString);
+
+    variables.put(Plugins.FIXED_VARIABLE, Plugins.WEB_MQTT);
+    assertTrue(refusal().contains(expected), this::refusal);
   }
 
   private AmqpConfig load(String text) throws IOException {

@@ -57,7 +57,7 @@ class CliToolTest {
           rabbitmqctl          | -q                             | 64 | set_topic_permissions
           rabbitmqctl          | eval init:stop().              | 65 | Castellan does not run Erlang
           rabbitmqctl          | hash_password                  | 65 | Password is not provided
-          rabbitmq-plugins     | enable --offline rabbitmq_mqtt | 0  | Warning: The plug-in rabbitmq_mqtt is not supported
+          rabbitmq-plugins     | enable --offline rabbitmq_top  | 0  | Warning: The plug-in rabbitmq_top is not supported
           rabbitmq-plugins     | set --offline rabbitmq_shovle  | 70 | did you mean rabbitmq_shovel?
           rabbitmq-plugins     | enable rabbitmq_trust_store    | 70 | which certificates are trusted
           rabbitmq-plugins     | list --online --offline        | 64 | Invalid options
