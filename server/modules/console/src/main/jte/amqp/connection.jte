@@ -15,7 +15,9 @@
       <dl class="properties">
         <dt>State</dt><dd>@template.amqp.state(connection.state())</dd>
         @if(!connection.label().isEmpty())<dt>Client's name for it</dt><dd>${connection.label()}</dd>@endif
-        <dt>Client</dt><dd>${connection.client()}</dd>
+        <dt>Protocol</dt><dd>${connection.protocol()}</dd>
+        @if(!connection.clientId().isEmpty())<dt>Client id</dt><dd class="wrap">${connection.clientId()}</dd>@endif
+        @if(!connection.client().isEmpty())<dt>Client</dt><dd>${connection.client()}</dd>@endif
         <dt>User</dt><dd>${connection.user()}</dd>
         <dt>Vhost</dt><dd>${connection.vhost()}</dd>
         <dt>Node</dt><dd>${connection.node()}</dd>
@@ -24,6 +26,8 @@
         <dt>Connected</dt><dd>${time(connection.connectedAtMs())}</dd>
       </dl>
     </section>
-    <section class="card">@template.amqp.channelTable(page = page, channels = model.channels(), withConnection = false)</section>
+    @if(!connection.protocol().contains("MQTT"))
+      <section class="card">@template.amqp.channelTable(page = page, channels = model.channels(), withConnection = false)</section>
+    @endif
   `)
 `)

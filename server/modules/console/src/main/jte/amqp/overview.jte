@@ -56,4 +56,19 @@
     @template.overview.notChecked(model.notChecked())
   `)
   @template.amqp.charts(page = page)
+  @if(!model.listeners().isEmpty())
+    <section class="card">
+      <div class="toolbar"><h2>Listeners</h2></div>
+      <div class="table-scroll" tabindex="0">
+        <table>
+          <thead><tr><th scope="col">Protocol</th><th scope="col">Node</th><th scope="col">Address</th><th scope="col" class="numeric">Port</th></tr></thead>
+          <tbody>
+          @for(var listener : model.listeners())
+            <tr><th scope="row">${listener.protocol()}</th><td class="wrap">${listener.node()}</td><td class="mono">${listener.address()}</td><td class="numeric">${listener.port()}</td></tr>
+          @endfor
+          </tbody>
+        </table>
+      </div>
+    </section>
+  @endif
 `)

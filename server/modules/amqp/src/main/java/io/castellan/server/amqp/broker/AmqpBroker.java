@@ -397,8 +397,8 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   }
 
   /** Returns the sum of a count over the event loops. */
-  public long published(ToLongFunction<PublishCounters> count) {
-    return workerList.stream().map(BrokerWorker::publishes).mapToLong(count).sum();
+  public long published(String protocol, ToLongFunction<PublishCounters> count) {
+    return workerList.stream().map(worker -> worker.publishes(protocol)).mapToLong(count).sum();
   }
 
   public LongAdder queueDeclarations() {

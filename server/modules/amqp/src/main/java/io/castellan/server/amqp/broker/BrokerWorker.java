@@ -13,6 +13,8 @@ import io.castellan.server.amqp.routing.ExchangeRouter;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** The broker as one event loop uses it. Everything here is called and completes on that loop. */
@@ -23,7 +25,7 @@ public final class BrokerWorker {
   private final Topology topology;
   private final DeadLetterRouter deadLetters;
 
-  private final PublishCounters publishes = new PublishCounters();
+  private final Map<String, PublishCounters> publishes = new ConcurrentHashMap<>();
   private @Nullable QueueClient streams;
 
   BrokerWorker(AmqpBroker broker, EventLoop loop, Relay relay) {
@@ -47,8 +49,9 @@ public final class BrokerWorker {
     return topology;
   }
 
-  public PublishCounters publishes() {
-    return publishes;
+  /** Returns the counters for a protocol's label in the metrics. Any thread may read them. */
+  public PublishCounters publishes(String protocol) {
+    return publishes.computeIfAbsent(protocol, first -> new PublishCounters());
   }
 
   public Relay relay() {

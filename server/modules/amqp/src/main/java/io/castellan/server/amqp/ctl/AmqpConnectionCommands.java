@@ -5,6 +5,7 @@ import static io.castellan.server.amqp.ctl.CliCommand.ctl;
 import static io.castellan.server.amqp.ctl.NodeClient.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +17,20 @@ final class AmqpConnectionCommands {
       List.of(
           both(
               "list_connections [<column>...]",
-              "Lists connections",
+              "Lists AMQP connections",
               AmqpConnectionCommands::listConnections),
+          both(
+              "list_mqtt_connections [<column>...] [--verbose]",
+              "Lists MQTT connections",
+              s -> listMqtt(s, "MQTT")),
+          both(
+              "list_web_mqtt_connections [<column>...] [--verbose]",
+              "Lists MQTT connections over WebSockets",
+              s -> listMqtt(s, "Web MQTT")),
+          both(
+              "list_stomp_connections [<column>...] [--verbose]",
+              "Lists STOMP connections, also over WebSockets",
+              AmqpConnectionCommands::listStomp),
           both(
               "list_channels [<column>...]",
               "Lists channels",
@@ -46,6 +59,20 @@ final class AmqpConnectionCommands {
       client_properties recv_oct recv_cnt send_oct send_cnt send_pend connected_at
       """;
 
+  private static final String MQTT_COLUMNS =
+      """
+      pid protocol host port peer_host peer_port ssl ssl_protocol ssl_key_exchange ssl_cipher ssl_hash vhost user
+      user_property connection_state ssl_login_name recv_cnt recv_oct send_cnt send_oct send_pend clean_sess will_msg
+      retainer_pid exchange prefetch messages_unconfirmed messages_unacknowledged
+      """;
+
+  private static final String STOMP_COLUMNS =
+      """
+      connection connection_state channel version implicit_connect auth_login auth_mechanism peer_addr host port
+      peer_host peer_port protocol channels channel_max frame_max client_properties ssl ssl_protocol
+      ssl_key_exchange ssl_cipher ssl_hash
+      """;
+
   private static final String CHANNEL_COLUMNS =
       """
       connection name number vhost transactional confirm messages_uncommitted acks_uncommitted messages_unconfirmed
@@ -70,9 +97,9 @@ final class AmqpConnectionCommands {
   private static void listConnections(CliContext s) {
     CliTable table = CliTable.choose(s, "user peer_host peer_port state", CONNECTION_COLUMNS);
     s.banner("Listing connections ...");
-    JsonNode connections = s.client().get(api("connections"));
+    JsonNode connections = connections(s, protocol -> protocol.startsWith("AMQP"));
     for (JsonNode connection : connections) {
-      ObjectNode row = ((ObjectNode) connection).put("pid", pid(connection));
+      ObjectNode row = (ObjectNode) connection;
       if (s.isJson()) {
         row.putArray("protocol").add(0).add(9).add(1);
       } else {
@@ -80,6 +107,52 @@ final class AmqpConnectionCommands {
       }
     }
     table.print(connections);
+  }
+
+  private static void listMqtt(CliContext s, String kind) {
+    CliTable table = CliTable.choose(s, "client_id conn_name", MQTT_COLUMNS);
+    s.banner("Listing %s connections ...", kind);
+    JsonNode connections = connections(s, protocol -> protocol.startsWith(kind));
+    for (JsonNode row : connections) {
+      ((ObjectNode) row)
+          .put("client_id", row.at("/client_properties/client_id").asText())
+          .put(
+              "protocol",
+              "{'%s', {%s}}".formatted(kind, row.path("version").asText().replace('-', ',')));
+    }
+    table.print(connections);
+  }
+
+  private static void listStomp(CliContext s) {
+    CliTable table = CliTable.choose(s, "session_id conn_name", STOMP_COLUMNS);
+    s.banner("Listing STOMP connections ...");
+    JsonNode connections = connections(s, protocol -> protocol.contains("STOMP"));
+    for (JsonNode row : connections) {
+      ((ObjectNode) row)
+          .put("session_id", row.at("/client_properties/session_id").asText())
+          .put("connection", pid(row))
+          .put("channel", pid(row.path("node").asText(), row.path("name").asText() + " (1)"))
+          .put("auth_login", row.path("user").asText())
+          .put("peer_addr", row.path("peer_host").asText());
+    }
+    table.print(connections);
+  }
+
+  /** Returns the connections of some protocols, with the columns that the lists share. */
+  private static JsonNode connections(CliContext s, Predicate<String> wanted) {
+    ArrayNode rows = CliJson.array();
+    for (JsonNode row : s.client().get(api("connections"))) {
+      String protocol = row.path("protocol").asText();
+      if (wanted.test(protocol)) {
+        rows.add(
+            ((ObjectNode) row)
+                .put("pid", pid(row))
+                .put("conn_name", row.path("name").asText())
+                .put("connection_state", row.path("state").asText())
+                .put("version", protocol.substring(protocol.lastIndexOf(' ') + 1)));
+      }
+    }
+    return rows;
   }
 
   private static void listChannels(CliContext s) {

@@ -50,6 +50,9 @@ final class CliTable {
           "Info key(s) %s are not supported. The keys are: %s"
               .formatted(String.join(",", unknown), String.join(", ", known)));
     }
+    if (chosen.isEmpty() && session.args().has("verbose")) {
+      return new CliTable(session, known);
+    }
     return chosen.isEmpty()
         ? new CliTable(session, defaults)
         : new CliTable(session, chosen.stream().distinct().toList());

@@ -39,8 +39,8 @@ public final class CliTool {
       disable_auth_attempt_source_tracking disable_vhost_deletion_protection discover_peers
       enable_auth_attempt_source_tracking enable_vhost_deletion_protection encode encrypt_conf_value environment
       erlang_cookie_hash erlang_cookie_sources erlang_version eval_file exec federation_status force_checkpoint force_gc
-      force_standalone_khepri_boot list_amqp10_connections list_ciphers list_hashes list_mqtt_connections
-      list_network_interfaces list_node_auth_attempt_stats list_policies_that_match list_stomp_connections
+      force_standalone_khepri_boot list_amqp10_connections list_ciphers list_hashes
+      list_network_interfaces list_node_auth_attempt_stats list_policies_that_match
       list_stream_connections list_unresponsive_queues log_location log_tail log_tail_stream maybe_stuck
       memory_breakdown message_size_stats metadata_store_status observer os_env reclaim_quorum_memory reconcile_vhosts
       remote_shell remove_classic_queue_mirroring_from_policies rename_cluster_node report

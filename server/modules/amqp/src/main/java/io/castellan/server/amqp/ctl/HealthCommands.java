@@ -5,6 +5,7 @@ import static io.castellan.server.amqp.ctl.CliCommand.diagnostics;
 import static io.castellan.server.amqp.ctl.NodeClient.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.amqp.config.ListenerNames;
 import io.castellan.server.amqp.ctl.CliCommand.Tool;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.net.Dialer;
@@ -13,7 +14,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -106,23 +106,6 @@ final class HealthCommands {
                 requireLive(s);
                 s.message("Health check passed");
               }));
-
-  private static final Map<String, String> PROTOCOL_ALIASES =
-      Map.of(
-          "amqp091",
-          "amqp",
-          "amqp0-9-1",
-          "amqp",
-          "amqps",
-          "amqp/ssl",
-          "management",
-          "http",
-          "http_api",
-          "http",
-          "prometheus",
-          "http/prometheus",
-          "distribution",
-          "clustering");
 
   private HealthCommands() {}
 
@@ -259,7 +242,7 @@ final class HealthCommands {
 
   private static void checkProtocol(CliContext s) {
     String asked = s.args().get(0).toLowerCase(Locale.ROOT);
-    String protocol = PROTOCOL_ALIASES.getOrDefault(asked, asked);
+    String protocol = ListenerNames.canonical(asked);
     s.banner("Asking node %s if there's an active listener for protocol %s ...", s.node(), asked);
     Set<String> protocols =
         new TreeSet<>(s.client().status().path("listeners").findValuesAsText("protocol"));

@@ -3,6 +3,7 @@ package io.castellan.server.amqp.frontend;
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.DirectReplies;
+import io.castellan.server.amqp.broker.PublishCounters;
 import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.broker.VhostAccess.Right;
 import io.castellan.server.amqp.definition.Definition.Queue;
@@ -50,6 +51,7 @@ public final class ClientChannel {
   /** Completes with {@link #work}. */
   public final CompletableFuture<Void> ended = new CompletableFuture<>();
 
+  private final PublishCounters publishes;
   private final Set<QueueClient.Subscription> paused = new LinkedHashSet<>();
 
   /** The last exchange that passed the checks, which hold while the definitions are the same. */
@@ -67,6 +69,7 @@ public final class ClientChannel {
     this.number = number;
     this.access = access;
     counters = new ChannelCounters(client.registry.totals(access.vhost(), client.worker, protocol));
+    publishes = client.worker.publishes(protocol);
     work = new Confirm(ok -> ended.complete(null));
   }
 
@@ -133,7 +136,7 @@ public final class ClientChannel {
               work.done(true);
             });
     counters.add(ChannelCounters.Kind.PUBLISH);
-    client.worker.publishes().add(message, reply ? 1 : routed.queues.size(), confirming);
+    publishes.add(message, reply ? 1 : routed.queues.size(), confirming);
     if (reply) {
       confirm.expect();
       client

@@ -39,6 +39,10 @@ public record ConnectionInfo(
     protocol = protocol.isEmpty() ? "AMQP 0-9-1" : protocol; // Release 0.4 has no other.
   }
 
+  public long listedChannels() {
+    return channels.stream().filter(ChannelInfo::isListed).count();
+  }
+
   public record ChannelInfo(
       int number,
       boolean confirms,
@@ -50,7 +54,12 @@ public record ConnectionInfo(
       int uncommitted,
       int uncommittedAcks,
       Traffic traffic,
-      List<ConsumerInfo> consumers) {}
+      List<ConsumerInfo> consumers) {
+    /** Returns false for what stands for a whole MQTT connection, which has no channels. */
+    public boolean isListed() {
+      return number != 0;
+    }
+  }
 
   public record ConsumerInfo(
       long id,

@@ -11,6 +11,7 @@ import io.castellan.server.amqp.broker.DirectReplies;
 import io.castellan.server.amqp.broker.ExclusiveQueues;
 import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.frontend.ClientKind;
 import io.castellan.server.amqp.frontend.ConnectionInfo.Traffic;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.Message;
@@ -107,13 +108,13 @@ record AmqpMessageRoutes(AmqpBroker broker, NodeReporter reporter) {
     Stream.concat(Stream.of(message.routingKey()), message.otherKeys().stream())
         .forEach(key -> access.checkTopic(VhostAccess.Right.WRITE, table.exchange(), key));
     if (message.exchange().isEmpty() && DirectReplies.isName(message.routingKey())) {
-      worker.publishes().add(message, 1, true);
+      worker.publishes(ClientKind.AMQP.protocol()).add(message, 1, true);
       return broker.directReplies().send(access.vhost(), message.routingKey(), message);
     }
     CompletableFuture<Boolean> stored = new CompletableFuture<>();
     Confirm confirm = new Confirm(stored::complete);
     int queues = worker.publish(access, table, message, confirm).size();
-    worker.publishes().add(message, queues, true);
+    worker.publishes(ClientKind.AMQP.protocol()).add(message, queues, true);
     confirm.done(true);
     return stored.thenApply(
         ok -> {

@@ -6,9 +6,12 @@ import io.castellan.server.amqp.broker.PublishCounters;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.amqp.definition.Definition.Parameter;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.amqp.frontend.ClientKind;
 import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.frontend.ConnectionInfo.ChannelInfo;
+import io.castellan.server.amqp.frontend.ConnectionInfo.Traffic;
 import io.castellan.server.amqp.management.NodeReporter.QueueChanges;
 import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.queue.QueueStats;
@@ -25,13 +28,15 @@ import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** One scrape of this node, with the names of RabbitMQ's Prometheus plug-in. It blocks. */
@@ -40,11 +45,26 @@ final class AmqpScrape {
 
   private record Open(ConnectionInfo connection, ChannelInfo channel) {}
 
-  private static final MetricLabels PROTOCOL = MetricLabels.of("protocol", "amqp091");
+  /** In the order of {@link StatGroup#TRAFFIC}. */
+  private static final List<String> TRAFFIC =
+      List.of(
+          "received",
+          "confirmed",
+          "unroutable_returned",
+          "unroutable_dropped",
+          "delivered_consume_manual_ack",
+          "delivered_consume_auto_ack",
+          "delivered_get_manual_ack",
+          "delivered_get_auto_ack",
+          "get_empty",
+          "redelivered",
+          "acknowledged",
+          "delivered");
 
   private final AmqpBroker broker;
   private final NodeReporter reporter;
   private final List<MetricsSnapshot.Family> families = new ArrayList<>();
+  private final Set<String> protocols = new TreeSet<>();
   private boolean perObject;
   private String prefix = "rabbitmq_";
 
@@ -88,7 +108,7 @@ final class AmqpScrape {
       addTotals(
           reporter.counts(connections, false),
           totals.stream().mapToInt(ShardReport.Total::queues).sum());
-      addPublishes();
+      addProtocols(connections);
       addDeadLetters();
       if (perObject) {
         addEachQueue(vhosts);
@@ -175,11 +195,10 @@ final class AmqpScrape {
 
   private void addTotals(StatTotals tally, int queues) {
     add("queues", "Queues that this node owns", queues);
-    addEach(tally, StatGroup.OBJECTS, MetricLabels.NONE, "connections", "channels", "consumers");
+    addEach(tally, StatGroup.OBJECTS, "connections", "channels", "consumers");
     addEach(
         tally,
         StatGroup.CHURN,
-        MetricLabels.NONE,
         "connections_opened_total",
         "connections_closed_total",
         "channels_opened_total",
@@ -187,27 +206,6 @@ final class AmqpScrape {
         "queues_created_total",
         "queues_deleted_total",
         "queues_declared_total");
-
-    add("global_consumers", "Consumers", PROTOCOL, tally.get(StatGroup.OBJECTS.ofCluster())[2]);
-    addEach(
-        tally,
-        StatGroup.TRAFFIC,
-        PROTOCOL,
-        Stream.of(
-                "received",
-                "confirmed",
-                "unroutable_returned",
-                "unroutable_dropped",
-                "delivered_consume_manual_ack",
-                "delivered_consume_auto_ack",
-                "delivered_get_manual_ack",
-                "delivered_get_auto_ack",
-                "get_empty",
-                "redelivered",
-                "acknowledged",
-                "delivered")
-            .map(name -> "global_messages_" + name + "_total")
-            .toArray(String[]::new));
 
     List<Map.Entry<StatGroup.Key, long[]>> exchanges =
         tally.all().entrySet().stream()
@@ -223,38 +221,101 @@ final class AmqpScrape {
             entry -> entry.getValue()[0]);
   }
 
+  private void addProtocols(List<ConnectionInfo> open) {
+    Map<String, Traffic> traffic = reporter.connections().trafficByProtocol();
+    protocols.add(ClientKind.AMQP.protocol());
+    protocols.addAll(traffic.keySet());
+    if (broker.plugins().contains(Plugins.MQTT)) {
+      protocols.addAll(List.of("mqtt310", "mqtt311", "mqtt50"));
+      addTable("mqtt_sessions", "The cluster's MQTT sessions, connected or not", "mqtt-session");
+      addTable("mqtt_retained_messages", "The cluster's retained MQTT messages", "mqtt-retained");
+    }
+    if (broker.plugins().contains(Plugins.STOMP)) {
+      protocols.add(ClientKind.STOMP.protocol());
+    }
+
+    Map<String, List<ConnectionInfo>> clients =
+        open.stream().collect(Collectors.groupingBy(AmqpScrape::protocol));
+    Function<String, Stream<ChannelInfo>> channels =
+        protocol ->
+            clients.getOrDefault(protocol, List.of()).stream().flatMap(c -> c.channels().stream());
+    addByProtocol(
+        "global_connections", "Connections", p -> clients.getOrDefault(p, List.of()).size());
+    addByProtocol(
+        "global_consumers",
+        "Consumers",
+        p -> channels.apply(p).mapToLong(c -> c.consumers().size()).sum());
+    addByProtocol(
+        "global_publishers",
+        "Open channels that have published",
+        p -> channels.apply(p).filter(c -> c.traffic().publish() > 0).count());
+    for (int i = 0; i < TRAFFIC.size(); i++) {
+      int index = i;
+      addByProtocol(
+          "global_messages_" + TRAFFIC.get(i) + "_total",
+          "The management API's " + StatGroup.TRAFFIC.names().get(i) + " on this node",
+          p -> traffic.containsKey(p) ? StatGroup.totals(traffic.get(p))[index] : 0);
+    }
+    addPublishes();
+  }
+
+  private static String protocol(ConnectionInfo connection) {
+    String name = connection.protocol();
+    if (name.contains("MQTT")) {
+      return name.endsWith("5-0") ? "mqtt50" : name.endsWith("3-1-1") ? "mqtt311" : "mqtt310";
+    }
+    return (name.contains("STOMP") ? ClientKind.STOMP : ClientKind.AMQP).protocol();
+  }
+
+  private void addTable(String name, String help, String table) {
+    new Group<>(
+            broker.definitions().all(Vhost.class).map(Vhost::name).toList(),
+            vhost -> MetricLabels.of("vhost", vhost))
+        .add(name, help, vhost -> broker.definitions().table(vhost, table).size());
+  }
+
+  private void addByProtocol(String name, String help, ToLongFunction<String> value) {
+    addFamily(
+        name,
+        help,
+        protocols.stream()
+            .map(
+                p ->
+                    new MetricsSnapshot.Sample(
+                        MetricLabels.of("protocol", p), value.applyAsLong(p)))
+            .toList());
+  }
+
   private void addPublishes() {
-    add(
+    addByProtocol(
         "global_messages_routed_total",
         "Copies of published messages that went to queues",
-        PROTOCOL,
-        broker.published(PublishCounters::routed));
-    add(
+        p -> broker.published(p, PublishCounters::routed));
+    addByProtocol(
         "global_messages_received_confirm_total",
         "Messages whose publishers asked for a confirm",
-        PROTOCOL,
-        broker.published(PublishCounters::confirming));
+        p -> broker.published(p, PublishCounters::confirming));
     List<Integer> bounds = PublishCounters.SIZE_BOUNDS;
-    List<MetricsSnapshot.Sample> buckets =
-        IntStream.rangeClosed(0, bounds.size())
-            .mapToObj(
-                i ->
-                    new MetricsSnapshot.Sample(
-                        PROTOCOL.with("le", i < bounds.size() ? bounds.get(i).toString() : "+Inf"),
-                        broker.published(counters -> counters.upTo(i))))
-            .toList();
+    List<MetricsSnapshot.Sample> buckets = new ArrayList<>();
+    Map<String, Long> counts = new HashMap<>();
+    for (String protocol : protocols) {
+      for (int i = 0; i <= bounds.size(); i++) {
+        int bucket = i;
+        long count = broker.published(protocol, counters -> counters.upTo(bucket));
+        String bound = i < bounds.size() ? bounds.get(i).toString() : "+Inf";
+        buckets.add(
+            new MetricsSnapshot.Sample(MetricLabels.of("protocol", protocol, "le", bound), count));
+        counts.put(protocol, count);
+      }
+    }
     addFamily(
         "message_size_bytes_bucket", "Published messages with bodies of up to `le` bytes", buckets);
-    add(
-        "message_size_bytes_count",
-        "Published messages",
-        PROTOCOL,
-        (Number) buckets.get(bounds.size()).value());
-    add(
+    addByProtocol(
+        "message_size_bytes_count", "Published messages", p -> counts.getOrDefault(p, 0L));
+    addByProtocol(
         "message_size_bytes_sum",
         "Bytes of the published bodies",
-        PROTOCOL,
-        broker.published(PublishCounters::bytes));
+        p -> broker.published(p, PublishCounters::bytes));
   }
 
   private void addDeadLetters() {
@@ -285,14 +346,10 @@ final class AmqpScrape {
         "queue_type", "rabbit_" + type.label() + "_queue", "dead_letter_strategy", strategy);
   }
 
-  private void addEach(StatTotals tally, StatGroup stat, MetricLabels labels, String... names) {
+  private void addEach(StatTotals tally, StatGroup stat, String... names) {
     long[] values = tally.get(stat.ofCluster());
     for (int i = 0; i < names.length; i++) {
-      add(
-          names[i],
-          "The management API's " + stat.names().get(i) + " on this node",
-          labels,
-          values[i]);
+      add(names[i], "The management API's " + stat.names().get(i) + " on this node", values[i]);
     }
   }
 
@@ -314,7 +371,11 @@ final class AmqpScrape {
             q ->
                 labels
                     .apply(q)
-                    .with("queue_type", "rabbit_" + q.queue.type().label() + "_queue")
+                    .with(
+                        "queue_type",
+                        QueueRoutes.isQos0(q.queue)
+                            ? QueueRoutes.QOS0_TYPE
+                            : "rabbit_" + q.queue.type().label() + "_queue")
                     .with("membership", "leader"))
         .add("queue_info", "The queue's type", q -> 1);
   }
@@ -387,16 +448,13 @@ final class AmqpScrape {
     connections.add(
         "connection_incoming_bytes_total", "Bytes received", ConnectionInfo::receivedBytes);
     connections.add("connection_outgoing_bytes_total", "Bytes sent", ConnectionInfo::sentBytes);
-    connections.add("connection_channels", "Channels of the connection", c -> c.channels().size());
+    connections.add(
+        "connection_channels", "Channels of the connection", ConnectionInfo::listedChannels);
     List<Open> all =
         open.stream()
             .flatMap(c -> c.channels().stream().map(channel -> new Open(c, channel)))
+            .filter(c -> c.channel.isListed())
             .toList();
-    add(
-        "global_publishers",
-        "Open channels that have published",
-        PROTOCOL,
-        all.stream().filter(c -> c.channel.traffic().publish() > 0).count());
     Group<Open> channels =
         new Group<>(
             all,

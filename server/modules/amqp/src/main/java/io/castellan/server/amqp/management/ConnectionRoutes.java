@@ -30,7 +30,7 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
 
   private record Channel(ConnectionInfo connection, ChannelInfo info) {
     String name() {
-      return connection.name() + " (" + info.number() + ")";
+      return info.isListed() ? connection.name() + " (" + info.number() + ")" : "";
     }
 
     Stream<Subscriber> consumers() {
@@ -93,12 +93,7 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
   }
 
   void addTo(ManagementRoutes routes) {
-    routes.add(
-        "GET connections vhosts/{vhost}/connections",
-        VIEWER,
-        request ->
-            Listing.of(
-                request, visible(request), ConnectionInfo::name, connections(request, false)));
+    routes.add("GET connections vhosts/{vhost}/connections", VIEWER, this::list);
     routes.add(
         "GET connections/{name}",
         ANYONE,
@@ -131,6 +126,20 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
 
   private List<ConnectionInfo> visible(ManagementRequest request) {
     return ask(request, request.caller().isMonitor() ? "" : request.caller().name());
+  }
+
+  private ManagementResponse list(ManagementRequest request) {
+    List<String> labels =
+        request.isSet("match_client") ? List.of("client_id", "connection_name") : List.of();
+    return Listing.byName(
+        request,
+        visible(request),
+        c ->
+            Stream.concat(
+                Stream.of(c.name()),
+                labels.stream()
+                    .map(label -> ManagementJson.of(c.clientProperties().get(label)).asText(""))),
+        connections(request, false));
   }
 
   private ConnectionInfo find(ManagementRequest request, String name) {
@@ -209,7 +218,7 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
               "type",
               "network",
               "protocol",
-              "AMQP 0-9-1",
+              c.protocol(),
               "state",
               c.state());
       ManagementJson.add(
@@ -227,7 +236,7 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
       ManagementJson.add(
           json,
           "channels",
-          c.channels().size(),
+          c.listedChannels(),
           "channel_max",
           c.channelMax(),
           "frame_max",
@@ -248,6 +257,13 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
           orNull(c.peerSubject()));
       Optional.ofNullable(c.clientProperties().get("connection_name"))
           .ifPresent(name -> ManagementJson.add(json, "user_provided_name", name));
+      for (ChannelInfo whole : c.channels()) {
+        if (!whole.isListed()) {
+          json.put("prefetch", whole.prefetch())
+              .put("messages_unacknowledged", whole.unacked())
+              .put("messages_unconfirmed", whole.unconfirmed());
+        }
+      }
       return rates.add(json, StatGroup.CONNECTION.of(c.vhost(), c.id()), StatGroup.totals(c));
     };
   }
@@ -273,7 +289,10 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
       ManagementRequest request, List<ConnectionInfo> connections) {
     Rates rates = new Rates(history, request, false);
     return Listing.of(
-        request, channels(connections).toList(), Channel::name, channel -> render(channel, rates));
+        request,
+        channels(connections).filter(channel -> channel.info.isListed()).toList(),
+        Channel::name,
+        channel -> render(channel, rates));
   }
 
   private ManagementResponse getChannel(ManagementRequest request) {

@@ -10,6 +10,7 @@ import io.castellan.server.amqp.catalog.MemberTracker;
 import io.castellan.server.amqp.catalog.PlacedTopics;
 import io.castellan.server.amqp.catalog.core.TopicView;
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.amqp.config.ListenerNames;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.NamePattern;
@@ -22,7 +23,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,20 +39,6 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
           ChronoUnit.MONTHS,
           "years",
           ChronoUnit.YEARS);
-  private static final Map<String, String> PROTOCOLS =
-      Map.of(
-          "amqp091",
-          "amqp",
-          "amqp0-9-1",
-          "amqp",
-          "amqp0_9_1",
-          "amqp",
-          "amqps",
-          "amqp/ssl",
-          "management",
-          "http",
-          "prometheus",
-          "http/prometheus");
 
   void addTo(ManagementRoutes routes) {
     routes.add("GET aliveness-test/{vhost}", MEMBER, this::aliveness);
@@ -151,7 +137,8 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
     if (service.status() != 200) {
       return service;
     }
-    return reporter.ports().stream().anyMatch(port -> port.protocol().startsWith("amqp"))
+    return reporter.ports().stream()
+            .anyMatch(port -> port.protocol().matches(".*(amqp|mqtt|stomp).*"))
         ? belowLimit()
         : failed(AmqpChecks.NO_LISTENERS);
   }
@@ -198,8 +185,8 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
             .sorted()
             .toList();
     List<String> missing =
-        Stream.of(request.path("protocols").toLowerCase(Locale.ROOT).split(","))
-            .map(name -> PROTOCOLS.getOrDefault(name, name))
+        Stream.of(request.path("protocols").split(","))
+            .map(ListenerNames::canonical)
             .filter(name -> !active.contains(name))
             .toList();
     return missing.isEmpty()
@@ -316,6 +303,7 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
     for (AmqpConfig.Listener listener :
         Stream.of(
                 config.listeners(),
+                config.pluginKeys().listeners(broker.plugins()),
                 config.managementListeners(),
                 config.prometheusListeners(),
                 List.of(

@@ -59,8 +59,32 @@ final class Listing {
       Function<T, String> name,
       Function<T, ObjectNode> render) {
     Predicate<String> filter = filter(request);
-    List<T> items =
-        sort(request, all.stream().filter(item -> filter.test(name.apply(item))), render);
+    return page(
+        request,
+        all,
+        sort(
+            request,
+            request.query("sort"),
+            all.stream().filter(item -> filter.test(name.apply(item))),
+            render),
+        render);
+  }
+
+  /** Lists items that are in the order of their names, and match if one of their texts does. */
+  static <T> ManagementResponse byName(
+      ManagementRequest request,
+      List<T> all,
+      Function<T, Stream<String>> texts,
+      Function<T, ObjectNode> render) {
+    Predicate<String> filter = filter(request);
+    // Sorting renders every item.
+    String field = request.query("sort").equals("name") ? "" : request.query("sort");
+    Stream<T> matching = all.stream().filter(item -> texts.apply(item).anyMatch(filter));
+    return page(request, all, sort(request, field, matching, render), render);
+  }
+
+  private static <T> ManagementResponse page(
+      ManagementRequest request, List<T> all, List<T> items, Function<T, ObjectNode> render) {
     List<JsonPointer> columns = columns(request);
     Function<T, ObjectNode> projected = item -> project(render.apply(item), columns);
     if (request.query("page").isEmpty()) {
@@ -121,9 +145,9 @@ final class Listing {
   }
 
   private static <T> List<T> sort(
-      ManagementRequest request, Stream<T> items, Function<T, ObjectNode> render) {
-    if (!request.query("sort").isEmpty()) {
-      JsonPointer field = pointer(request.query("sort"));
+      ManagementRequest request, String by, Stream<T> items, Function<T, ObjectNode> render) {
+    if (!by.isEmpty()) {
+      JsonPointer field = pointer(by);
       items =
           items
               .map(item -> new Sortable<>(render.apply(item).at(field), item))

@@ -82,9 +82,17 @@ final class NodeReporter {
 
   record ConnectionReport(List<ConnectionInfo> connections) {}
 
-  /** Selects connections. An empty field matches all. */
-  record Filter(String vhost, String user, String name) {
+  /**
+   * Selects connections. An empty field matches all.
+   *
+   * @param queue one that they consume or own. Releases up to 0.4 ignore it
+   */
+  record Filter(String vhost, String user, String name, @Tagged(1) String queue) {
     static final Filter ALL = new Filter("", "", "");
+
+    Filter(String vhost, String user, String name) {
+      this(vhost, user, name, "");
+    }
 
     boolean matches(ConnectionInfo info) {
       return (vhost.isEmpty() || vhost.equals(info.vhost()))
@@ -148,9 +156,8 @@ final class NodeReporter {
         CONNECTIONS,
         (link, filter) ->
             connections
-                .describe()
-                .thenApply(
-                    all -> new ConnectionReport(all.stream().filter(filter::matches).toList())));
+                .describe(filter.name, info -> filter.matches(info) && uses(info, filter.queue))
+                .thenApply(ConnectionReport::new));
     peers.serve(
         COUNTS,
         (link, each) ->
@@ -160,7 +167,20 @@ final class NodeReporter {
     peers.serve(
         CLOSE,
         (link, close) ->
-            connections.close(close.filter::matches, close.reason).thenApply(List::size));
+            connections
+                .close(close.filter.name, close.filter::matches, close.reason)
+                .thenApply(List::size));
+  }
+
+  private boolean uses(ConnectionInfo connection, String name) {
+    if (name.isEmpty()) {
+      return true;
+    }
+    Queue queue = broker.definitions().queue(connection.vhost(), name);
+    return (queue != null && connection.id().equals(queue.owner()))
+        || connection.channels().stream()
+            .flatMap(channel -> channel.consumers().stream())
+            .anyMatch(consumer -> consumer.queue().equals(name));
   }
 
   List<Listening> ports() {
@@ -294,8 +314,9 @@ final class NodeReporter {
         tally.add(StatGroup.CONNECTION.of(vhost, connection.id()), StatGroup.totals(connection));
       }
       for (ChannelInfo channel : connection.channels()) {
-        tally.addToVhost(StatGroup.OBJECTS, vhost, 0, 1, channel.consumers().size());
-        if (each) {
+        tally.addToVhost(
+            StatGroup.OBJECTS, vhost, 0, channel.isListed() ? 1 : 0, channel.consumers().size());
+        if (each && channel.isListed()) {
           tally.add(channelKey(connection, channel), StatGroup.totals(channel.traffic()));
         }
       }

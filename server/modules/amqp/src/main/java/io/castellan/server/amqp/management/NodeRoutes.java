@@ -156,7 +156,7 @@ record NodeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
     reports.forEach(
         (member, report) -> {
           for (NodeReporter.Listening port : report.ports()) {
-            boolean tls = port.protocol().equals("amqp/ssl") || port.protocol().startsWith("https");
+            boolean tls = port.protocol().endsWith("/ssl") || port.protocol().startsWith("https");
             listeners.add(
                 ManagementJson.object(
                     "node",

@@ -33,6 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Queues. */
 record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
+  static final String QOS0_TYPE = "rabbit_mqtt_qos0_queue";
+
   /** A queue that has not been used for this long has {@code idle_since}. */
   private static final long IDLE_MS = 5000;
 
@@ -55,6 +57,13 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
     return queue == null || queue.type() == QueueType.DELAY ? null : queue;
   }
 
+  /** Returns whether RabbitMQ would give a queue its type for clean MQTT sessions at QoS 0. */
+  static boolean isQos0(Queue queue) {
+    return queue.isExclusive()
+        && queue.name().startsWith("mqtt-subscription-")
+        && queue.name().endsWith("qos0");
+  }
+
   private ManagementResponse list(ManagementRequest request) {
     List<Queue> queues =
         Listing.sorted(request.all(Queue.class).filter(queue -> queue.type() != QueueType.DELAY));
@@ -70,7 +79,7 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
   private ManagementResponse get(ManagementRequest request) {
     Queue queue = ApiException.found(find(broker, request));
     CompletableFuture<List<ConnectionInfo>> clients =
-        survey.connections(new NodeReporter.Filter(queue.vhost(), "", ""));
+        survey.connections(new NodeReporter.Filter(queue.vhost(), "", "", queue.name()));
     QueueStats stats = BlockingWait.result(survey.stats(queue)).orElse(null);
     if (broker.definitions().isDeleted(queue.id())) {
       throw ApiException.notFound();
@@ -135,7 +144,7 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
         ManagementJson.add(
             DefinitionViews.queue(queue),
             "type",
-            queue.type().label(),
+            isQos0(queue) ? QOS0_TYPE : queue.type().label(),
             "exclusive",
             queue.isExclusive(),
             "state",

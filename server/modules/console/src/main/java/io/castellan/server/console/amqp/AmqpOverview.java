@@ -18,7 +18,19 @@ public record AmqpOverview(
     @OpenApiDescription("The most severe first") List<LinkedProblem> problems,
     List<SkippedHealthCheck> notChecked,
     @OpenApiDescription("Null if the server does not respond") @Nullable Totals totals,
-    @OpenApiDescription("Needs the tag monitoring") List<AmqpHealth.Node> nodes) {
+    @OpenApiDescription("Needs the tag monitoring") List<AmqpHealth.Node> nodes,
+    @OpenApiDescription("Needs the tag monitoring") List<NodePort> listeners) {
+
+  /** A port that a node listens on. */
+  public record NodePort(String node, String protocol, String address, int port) {
+    private static NodePort of(ApiValue listener) {
+      return new NodePort(
+          listener.text("node"),
+          listener.text("protocol"),
+          listener.text("ip_address"),
+          listener.get("port").json().asInt());
+    }
+  }
 
   /** The figures of all vhosts that the user may see. Rates are messages per second. */
   public record Totals(
@@ -57,13 +69,14 @@ public record AmqpOverview(
           case WARNING, CRITICAL -> Headlines.of(health.problems());
           case UNKNOWN -> "There are no problems in what you may see.";
         };
-    Totals totals = health.isReachable() ? Totals.of(api.get("/overview")) : null;
+    ApiValue overview = health.isReachable() ? api.get("/overview") : null;
     return new AmqpOverview(
         status,
         headline,
         health.problems().stream().map(LinkedProblem::of).toList(),
         health.notChecked(),
-        totals,
-        health.nodes());
+        overview == null ? null : Totals.of(overview),
+        health.nodes(),
+        overview == null ? List.of() : overview.get("listeners").map(NodePort::of));
   }
 }

@@ -25,6 +25,8 @@ public final class ConnectionPageRoutes {
   public record Connection(
       String name,
       @OpenApiDescription("The name that the client gave it; may be empty") String label,
+      @OpenApiDescription("With its version, such as MQTT 5-0") String protocol,
+      @OpenApiDescription("An MQTT client's id; otherwise empty") String clientId,
       String vhost,
       String user,
       String node,
@@ -40,6 +42,8 @@ public final class ConnectionPageRoutes {
       return new Connection(
           connection.text("name"),
           client.text("connection_name"),
+          connection.text("protocol"),
+          client.text("client_id"),
           connection.text("vhost"),
           connection.text("user"),
           connection.text("node"),
@@ -143,7 +147,8 @@ public final class ConnectionPageRoutes {
 
   private static Connections connections(ManagementClient api, ListQuery query) {
     return new Connections(
-        query.fetch(api, target("connections", query), Connection::of), ListQuery.vhosts(api));
+        query.fetch(api, target("connections", query) + "&match_client=true", Connection::of),
+        ListQuery.vhosts(api));
   }
 
   private static Channels channels(ManagementClient api, ListQuery query) {
