@@ -25,8 +25,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import javax.security.auth.login.Configuration;
@@ -74,6 +76,27 @@ class StartupFromEnvVarsTest {
       nodes.pop().close();
     }
     Configuration.setConfiguration(null);
+  }
+
+  @Test
+  void theVariablesForMqttAndStompAddToThePluginsFile() throws Exception {
+    FakeContainer container = container("devices");
+    container.write("/etc/rabbitmq/enabled_plugins", "[rabbitmq_shovel].");
+    for (String protocol : List.of("mqtt", "stomp")) {
+      Map<String, String> variables =
+          Map.of(
+              "CASTELLAN_" + protocol.toUpperCase(Locale.ROOT) + "_ENABLE",
+              "true",
+              "SYS_PREFIX",
+              container.root().toString());
+      var loader =
+          new EnvVarConfigLoader(
+              List.of(), variables, container.systemProperties(), container.root());
+
+      assertEquals(
+          Set.of("rabbitmq_shovel", "rabbitmq_" + protocol, "rabbitmq_web_" + protocol),
+          Objects.requireNonNull(loader.config().amqp()).plugins());
+    }
   }
 
   @Test

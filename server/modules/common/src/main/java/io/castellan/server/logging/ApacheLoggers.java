@@ -50,9 +50,11 @@ public final class ApacheLoggers {
       kafka.zk.channel = kafka.controller.RequestSendThread org.apache.kafka.controller.QuorumController
       kafka.zk.controller = kafka.controller.KafkaController org.apache.kafka.controller.QuorumController
       kafkaclient org.apache.kafka.clients
+      mqtt
       net org.apache.kafka.common.network
       schemas io.confluent.kafka.schemaregistry
       service.ZooKeeperService org.apache.zookeeper.server
+      stomp
       tls org.apache.kafka.common.network
       zk org.apache.zookeeper.server.ZooKeeperServer
       zk.ZkConnection org.apache.zookeeper.server.NIOServerCnxn org.apache.zookeeper.server.NettyServerCnxn
