@@ -2,6 +2,9 @@ package io.castellan.compat.amqp;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -10,6 +13,7 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import io.castellan.testing.RealTimers;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,9 +21,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
+import org.eclipse.paho.client.mqttv3.MqttClient;
+import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
+import org.eclipse.paho.client.mqttv3.MqttException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +58,7 @@ class AmqpUpgradeTest {
     final String name = "node" + id + "@localhost";
     final Path home = root.resolve("node" + id);
     final AmqpNode node = AmqpNode.running(Product.CASTELLAN, FreePorts.free(), FreePorts.free());
+    final int mqttPort = FreePorts.free();
     final int clusterPort = FreePorts.free();
     final int controllerPort = FreePorts.free();
     List<String> arguments = List.of("rabbitmq-server");
@@ -187,6 +197,79 @@ class AmqpUpgradeTest {
         }
       }
     }
+  }
+
+  @Test
+  @FullMatrix
+  @RealTimers
+  void mqttStateOutlastsARollbackOfTheWholeCluster() throws Exception {
+    assumeTrue(release == ReleasedCastellanBuild.FOURTH);
+    while (sites.size() < 3) {
+      sites.add(new Site());
+    }
+    startWithMqtt();
+    MqttConnectOptions persistent = new MqttConnectOptions();
+    persistent.setCleanSession(false);
+    String url = "tcp://127.0.0.1:" + sites.get(2).mqttPort;
+    try (var device = new MqttClient(url, "device", null);
+        var sender = new MqttClient(url, "sender", null)) {
+      device.connect(persistent);
+      device.subscribe("v1.0/#", 2);
+      device.disconnect();
+      sender.connect(persistent);
+      sender.publish("v1.0/state", new byte[10_000], 2, true);
+      sender.disconnect();
+
+      for (Site site : sites) {
+        sites.forEach(each -> each.await("health/checks/node-is-quorum-critical"));
+        site.process().stop();
+        site.configure(false);
+        site.launch(true);
+        site.await("overview");
+        assertEquals(
+            201, site.node.http("PUT", "queues/%2F/q" + site.id, "{\"durable\":true}").status());
+        assertThrows(MqttException.class, () -> sender.connect(persistent));
+      }
+      kill();
+      startWithMqtt();
+
+      String queued =
+          sites
+              .get(0)
+              .node
+              .http(
+                  "POST",
+                  "queues/%2F/mqtt-subscription-deviceqos1/get",
+                  "{\"count\":1,\"ackmode\":\"ack_requeue_false\",\"encoding\":\"base64\"}")
+              .toString();
+      assertTrue(queued.contains("v1.0.state"), queued);
+      assertTrue(sender.connectWithResult(persistent).getSessionPresent());
+      List<String> retained = new CopyOnWriteArrayList<>();
+      sender.subscribe(
+          "#", 0, (topic, message) -> retained.add(topic + " " + message.getPayload().length));
+      Await.until(
+          "the retained message",
+          ProcessCluster.PATIENCE,
+          () -> retained.contains("v1.0/state 10000"));
+      sender.disconnect();
+    }
+  }
+
+  private void startWithMqtt() throws IOException {
+    for (Site site : sites) {
+      site.configure(false);
+      Files.writeString(
+          site.home.resolve("enabled_plugins"), "[rabbitmq_management,rabbitmq_mqtt].");
+      Path conf = site.home.resolve("rabbitmq.conf");
+      Files.writeString(
+          conf,
+          Files.readString(conf)
+              + "mqtt.listeners.tcp.default = 127.0.0.1:"
+              + site.mqttPort
+              + "\n");
+      site.launch(false);
+    }
+    sites.forEach(site -> site.await("overview"));
   }
 
   private void startRelease(int nodes, boolean besideKafka) throws IOException {

@@ -182,12 +182,10 @@ public final class VhostAccess {
     return right == Right.READ && WILDCARD.matcher(clientId).find() ? "(?!)" : literal(clientId);
   }
 
-  private String literal(String text) {
+  private static String literal(String text) {
     StringBuilder regex = new StringBuilder();
     for (int c : text.codePoints().toArray()) {
-      if (c == '.' && clientId != null) {
-        regex.append("[./]"); // A dot in an MQTT topic is a slash in its routing key.
-      } else if (Character.isLetterOrDigit(c)) {
+      if (Character.isLetterOrDigit(c)) {
         regex.appendCodePoint(c);
       } else {
         regex.append("\\x{").append(Integer.toHexString(c)).append('}');

@@ -55,7 +55,7 @@ final class CatalogState {
   private static final int MAX_PADDING = 50_000;
   private static final long EMPTY_PERIOD_MS = 60_000;
 
-  /** A retained message of this size is on disk once, like one in a queue, and not three times. */
+  /** Client state of this size is on disk once, like a message in a queue, and not three times. */
   private static final int BULKY_BYTES = 4096;
 
   /**
@@ -323,11 +323,7 @@ final class CatalogState {
   }
 
   private void write(Definition.Key key, byte @Nullable [] value, boolean opaque) {
-    boolean bulky =
-        value != null
-            && value.length >= BULKY_BYTES
-            && latest.get(key) instanceof ClientState state
-            && state.token() == 0;
+    boolean bulky = value != null && value.length >= BULKY_BYTES && ClientState.isKey(key);
     RecordLog.Entry entry = new RecordLog.Entry(endOffset++, KEYS.toBytes(key), value, bulky);
     records.add(entry);
     bytes += LiveRecords.size(entry);

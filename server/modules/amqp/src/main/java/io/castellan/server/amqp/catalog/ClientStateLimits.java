@@ -83,15 +83,16 @@ final class ClientStateLimits {
       }
     }
     for (ClientState state : change.stored()) {
-      checkRoom(definitions, state, growth.getOrDefault(state.table(), 0L));
+      boolean session = state.token() != 0 && state.key().equals(change.fence());
+      checkRoom(definitions, state, session, growth.getOrDefault(state.table(), 0L));
     }
   }
 
-  private void checkRoom(Definitions definitions, ClientState state, long growth) {
+  private void checkRoom(Definitions definitions, ClientState state, boolean session, long growth) {
     long smallest = BUDGET_MESSAGES * definitions.maxMessageBytes();
     long cap = (smallest > 0 ? Math.min(smallest, memoryBytes) : memoryBytes) / TABLE_DIVISOR;
     long wanted = definitions.tableBytes(state.table()) + growth;
-    boolean session = state.token() != 0;
+
     if (growth <= 0
         || (session
             && growth <= SLACK_BYTES

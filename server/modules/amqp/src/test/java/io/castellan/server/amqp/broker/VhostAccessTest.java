@@ -58,7 +58,7 @@ class VhostAccessTest {
 
   @Test
   void anIdMayHaveDotsButIsNeverAWildcard() {
-    device("u", "v1.0", OWN).checkTopic(Right.READ, EXCHANGE, "d.v1/0.x");
+    device("u", "v1.0", OWN).checkTopic(Right.READ, EXCHANGE, "d.v1.0.x");
     for (String id : List.of("#", "*", "a.#")) {
       assertRefused(device("u", id, OWN), Right.READ, "d." + id + ".x");
     }

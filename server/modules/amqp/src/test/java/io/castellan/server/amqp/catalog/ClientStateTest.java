@@ -107,7 +107,7 @@ class ClientStateTest {
 
   @Test
   void damageToABulkyValueLosesOnlyThatValue() {
-    confirm(connect(0, 0, 5000));
+    confirm(connect(0, 0, 500));
     confirm(retain(0, 1));
     confirm(retain(1, 1));
     confirm(retain(1, 5000));
@@ -126,6 +126,11 @@ class ClientStateTest {
     node(1).budget.open(StateKind.MESSAGES).add(5L * CAP);
     assertRefused(ReplyCode.RESOURCE_ERROR, "no room", retain(0, 200_000));
     confirm(connect(0, 0, 200_000));
+    ClientState expiring = new ClientState("v", "retained", "t", 7, new byte[200_000]);
+    assertRefused(
+        ReplyCode.RESOURCE_ERROR,
+        "no room",
+        new Change.Fenced(ClientState.key("v", "session", "c0"), 1, List.of(), List.of(expiring)));
   }
 
   @Test
