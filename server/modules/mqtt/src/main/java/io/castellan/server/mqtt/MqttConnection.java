@@ -11,6 +11,7 @@ import io.castellan.server.amqp.frontend.ClientChannel;
 import io.castellan.server.amqp.frontend.ClientProtocol;
 import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.amqp.frontend.CommandBacklog;
+import io.castellan.server.amqp.frontend.ConnectionCounts;
 import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.wire.FormatLevel;
@@ -419,6 +420,11 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
       parts.limit.tick(nowMs);
     }
     return false;
+  }
+
+  @Override
+  public ConnectionCounts counts() {
+    return client.counts(parts == null ? 0 : parts.deliveries.consumers());
   }
 
   @Override

@@ -107,6 +107,10 @@ final class MqttDeliveries {
         other == null ? completedFuture(null) : consume(other, 0));
   }
 
+  int consumers() {
+    return sources.size();
+  }
+
   boolean isConsuming(int queueQos) {
     return sources.stream().anyMatch(source -> source.qos == queueQos);
   }

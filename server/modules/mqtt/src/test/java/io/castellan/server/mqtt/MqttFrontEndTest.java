@@ -24,6 +24,8 @@ import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.Passwords;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.frontend.ClientKind;
+import io.castellan.server.amqp.frontend.ConnectionCounts;
+import io.castellan.server.amqp.frontend.Connections;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.Await;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
@@ -127,6 +129,16 @@ class MqttFrontEndTest {
         .willTopic("will/" + clientId)
         .willMessage("gone".getBytes(UTF_8))
         .willProperties(property(MqttProperties.WILL_DELAY_INTERVAL, delaySeconds));
+  }
+
+  @Test
+  void theStatisticsSampleWhatAConnectionShows() throws Exception {
+    open(0);
+    guest().subscribe("a", 0).subscribe("b", 1);
+    Connections connections = cluster.server(0).connections();
+    ConnectionCounts shown = ConnectionCounts.of(connections.describe().join().get(0));
+    assertEquals(2, shown.consumers());
+    assertEquals(List.of(shown), connections.sample().join());
   }
 
   @Test

@@ -23,6 +23,11 @@ public interface ClientProtocol {
   /** Returns a snapshot of an open connection. See {@link ClientSocket#describe}. */
   ConnectionInfo describe();
 
+  /** Returns the numbers of that snapshot. A protocol with many idle clients skips the rest. */
+  default ConnectionCounts counts() {
+    return ConnectionCounts.of(describe());
+  }
+
   /** The socket has closed. The protocol calls {@link ClientSocket#end}, unless it has. */
   void onClosed();
 

@@ -317,6 +317,12 @@ public final class ClientSocket {
         kind.label() + " " + version);
   }
 
+  /** Returns the numbers of a connection that has no channels. */
+  public ConnectionCounts counts(int consumers) {
+    return new ConnectionCounts(
+        exclusives.id(), vhost, receivedBytes, output.sentBytes(), consumers, List.of());
+  }
+
   /** Sees the bytes that arrive, and hands those that later handlers write to the output. */
   private final class Bytes extends ChannelDuplexHandler {
     @Override

@@ -259,6 +259,19 @@ public final class Connections {
         channelsClosed);
   }
 
+  /** Returns the numbers of the open connections. */
+  public CompletableFuture<List<ConnectionCounts>> sample() {
+    Collection<ConnectionCounts> open = new ConcurrentLinkedQueue<>();
+    return forEach(
+            all,
+            connection -> {
+              if (connection.isOpen()) {
+                open.add(connection.protocol().counts());
+              }
+            })
+        .thenApply(unused -> List.copyOf(open));
+  }
+
   public CompletableFuture<List<ConnectionInfo>> describe() {
     return describe("", info -> true);
   }

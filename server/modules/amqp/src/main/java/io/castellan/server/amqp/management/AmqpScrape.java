@@ -9,6 +9,7 @@ import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.frontend.ClientKind;
+import io.castellan.server.amqp.frontend.ConnectionCounts;
 import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.frontend.ConnectionInfo.ChannelInfo;
 import io.castellan.server.amqp.frontend.ConnectionInfo.Traffic;
@@ -106,7 +107,7 @@ final class AmqpScrape {
       List<ConnectionInfo> connections = BlockingWait.result(reporter.connections().describe());
       addNode(reporter.node());
       addTotals(
-          reporter.counts(connections, false),
+          reporter.counts(connections.stream().map(ConnectionCounts::of).toList(), false),
           totals.stream().mapToInt(ShardReport.Total::queues).sum());
       addProtocols(connections);
       addDeadLetters();

@@ -364,7 +364,7 @@ record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory hist
         info.uncommittedAcks());
     rates.add(
         json.putObject("message_stats"),
-        NodeReporter.channelKey(c, info),
+        NodeReporter.channelKey(c.vhost(), c.id(), info),
         StatGroup.totals(info.traffic()));
     return json;
   }

@@ -11,6 +11,7 @@ import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.amqp.frontend.ConnectionCounts;
 import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.frontend.ConnectionInfo.ChannelInfo;
 import io.castellan.server.amqp.frontend.Connections;
@@ -162,7 +163,7 @@ final class NodeReporter {
         COUNTS,
         (link, each) ->
             connections
-                .describe()
+                .sample()
                 .thenApplyAsync(all -> counts(all, each).rows(), BlockingTaskThreadPools.cpu()));
     peers.serve(
         CLOSE,
@@ -300,24 +301,25 @@ final class NodeReporter {
   }
 
   /** Returns the node's totals, given its open connections. */
-  StatTotals counts(List<ConnectionInfo> open, boolean each) {
+  StatTotals counts(List<ConnectionCounts> open, boolean each) {
     StatTotals tally = new StatTotals();
     connections
         .traffic()
         .forEach(
             (vhost, traffic) ->
                 tally.addToVhost(StatGroup.TRAFFIC, vhost, StatGroup.totals(traffic)));
-    for (ConnectionInfo connection : open) {
+    for (ConnectionCounts connection : open) {
       String vhost = connection.vhost();
-      tally.addToVhost(StatGroup.OBJECTS, vhost, 1, 0, 0);
+      tally.addToVhost(
+          StatGroup.OBJECTS, vhost, 1, connection.channels().size(), connection.consumers());
       if (each) {
-        tally.add(StatGroup.CONNECTION.of(vhost, connection.id()), StatGroup.totals(connection));
-      }
-      for (ChannelInfo channel : connection.channels()) {
-        tally.addToVhost(
-            StatGroup.OBJECTS, vhost, 0, channel.isListed() ? 1 : 0, channel.consumers().size());
-        if (each && channel.isListed()) {
-          tally.add(channelKey(connection, channel), StatGroup.totals(channel.traffic()));
+        tally.add(
+            StatGroup.CONNECTION.of(vhost, connection.id()),
+            connection.receivedBytes(),
+            connection.sentBytes());
+        for (ChannelInfo channel : connection.channels()) {
+          tally.add(
+              channelKey(vhost, connection.id(), channel), StatGroup.totals(channel.traffic()));
         }
       }
     }
@@ -343,7 +345,7 @@ final class NodeReporter {
     return tally;
   }
 
-  static StatGroup.Key channelKey(ConnectionInfo connection, ChannelInfo channel) {
-    return StatGroup.CHANNEL.of(connection.vhost(), connection.id() + " " + channel.number());
+  static StatGroup.Key channelKey(String vhost, String connectionId, ChannelInfo channel) {
+    return StatGroup.CHANNEL.of(vhost, connectionId + " " + channel.number());
   }
 }
