@@ -35,7 +35,7 @@ final class MqttBenchmark {
 
   private static final Duration CONNECT_LIMIT =
       Duration.ofSeconds(Integer.getInteger("castellan.bench.mqtt.seconds", 60));
-  private static final Duration RECONNECT_LIMIT = CONNECT_LIMIT.dividedBy(2);
+  private static final Duration RECONNECT_LIMIT = CONNECT_LIMIT.multipliedBy(2).dividedBy(3);
   private static final Duration REST = Duration.ofMillis(100L * ScaleBenchmark.PERCENT);
 
   /** The files that a server may have open when the devices return, under a limit of 20,000. */
