@@ -1,5 +1,6 @@
 package io.castellan.testkit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,7 +12,14 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
+import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.WebSocket;
+import java.util.List;
+import java.util.Scanner;
+import org.eclipse.paho.client.mqttv3.MqttClient;
+import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +42,7 @@ class EmbeddedAmqpTest {
                 .openConnection(Proxy.NO_PROXY);
     api.setRequestProperty("Connection", "close");
     assertEquals(401, api.getResponseCode());
+    assertThrows(IllegalStateException.class, castellan::mqttUri);
   }
 
   @Test
@@ -54,6 +63,43 @@ class EmbeddedAmqpTest {
         String.valueOf(assertThrows(IllegalArgumentException.class, builder::start).getMessage());
 
     assertTrue(message.contains("Did you mean heartbeat?"), message);
+  }
+
+  @Test
+  @CastellanTest
+  @WithMqtt
+  @WithStomp
+  void mqttAndStompKeepTheirPortsAcrossAKill(EmbeddedCastellan castellan) throws Exception {
+    castellan.node(1).kill();
+    castellan.node(1).start();
+
+    assertMqttReachesStomp(castellan);
+  }
+
+  static void assertMqttReachesStomp(EmbeddedCastellan castellan) throws Exception {
+    URI stomp = URI.create(castellan.stompUri());
+    try (Socket socket = new Socket(stomp.getHost(), stomp.getPort());
+        Scanner frames = new Scanner(socket.getInputStream(), UTF_8).useDelimiter("\0")) {
+      socket.setSoTimeout(60_000);
+      socket
+          .getOutputStream()
+          .write("CONNECT\n\n\0SUBSCRIBE\ndestination:/topic/a.*\nreceipt:1\n\n\0".getBytes(UTF_8));
+      assertTrue(frames.next().contains("CONNECTED"));
+      assertTrue(frames.next().contains("RECEIPT"));
+      for (String uri : List.of(castellan.mqttUri(), castellan.webMqttUri())) {
+        try (MqttClient device = new MqttClient(uri, "device", new MemoryPersistence())) {
+          device.connect();
+          device.publish("a/b", uri.getBytes(UTF_8), 1, false);
+          device.disconnect();
+        }
+        assertTrue(frames.next().endsWith(uri));
+      }
+    }
+    HttpClient.newHttpClient()
+        .newWebSocketBuilder()
+        .buildAsync(URI.create(castellan.webStompUri()), new WebSocket.Listener() {})
+        .get()
+        .abort();
   }
 
   static void publish(String uri) throws Exception {

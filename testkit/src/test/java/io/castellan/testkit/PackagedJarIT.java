@@ -52,7 +52,10 @@ class PackagedJarIT {
   @Test
   @CastellanTest
   @WithAmqp
-  void embeddedNodeServesAmqp(EmbeddedCastellan castellan) throws Exception {
+  @WithMqtt
+  @WithStomp
+  void embeddedNodeServesAmqpMqttAndStomp(EmbeddedCastellan castellan) throws Exception {
+    EmbeddedAmqpTest.assertMqttReachesStomp(castellan);
     EmbeddedAmqpTest.publish(castellan.amqpUri());
 
     assertArrayEquals(EmbeddedAmqpTest.BODY, EmbeddedAmqpTest.get(castellan.amqpUri()));
