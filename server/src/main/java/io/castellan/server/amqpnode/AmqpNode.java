@@ -202,7 +202,7 @@ public final class AmqpNode implements Service {
     return control;
   }
 
-  private @Nullable AmqpApp app() {
+  @Nullable AmqpApp app() {
     NodeControl node = control;
     return node == null ? null : node.app();
   }

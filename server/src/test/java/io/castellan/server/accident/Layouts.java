@@ -133,7 +133,9 @@ final class Layouts {
   private static Map<String, String> writeAmqp(Map<String, String> config) throws IOException {
     String amqp = config.remove("rabbitmq.conf");
     if (amqp != null) {
-      Files.writeString(Path.of(requireNonNull(config.get("castellan.amqp.config.file"))), amqp);
+      Path file = Path.of(requireNonNull(config.get("castellan.amqp.config.file")));
+      Files.writeString(file, amqp);
+      Files.writeString(file.resolveSibling("enabled_plugins"), "[" + RabbitLayout.PLUGINS + "].");
     }
     return config;
   }

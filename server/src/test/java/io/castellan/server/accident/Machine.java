@@ -133,6 +133,10 @@ final class Machine {
         brokers.stream().filter(Machine::isRunning).map(broker -> broker.port("kafka")).toList());
   }
 
+  Server server() {
+    return requireNonNull(node);
+  }
+
   /** Returns the broker, and throws if none runs. */
   KafkaBroker broker() {
     return Optional.ofNullable(node).map(Server::broker).orElseThrow();

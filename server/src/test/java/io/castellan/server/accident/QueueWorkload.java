@@ -13,6 +13,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Proxy;
@@ -37,13 +38,15 @@ import java.util.stream.Stream;
 /**
  * Through every running node, publishes with confirms to a quorum queue, a durable classic queue
  * and a stream, and declares an exchange. Each node has its own queues, so that they are on
- * different shards. Like most applications, it declares what it uses.
+ * different shards. Like most applications, it declares what it uses. {@link PubSubClients} add
+ * MQTT and STOMP.
  */
 final class QueueWorkload implements Workload {
   private static final List<String> TYPES = List.of("quorum", "classic", "stream");
 
   private final List<Machine> nodes;
   private final Map<Machine, Integer> ports = new HashMap<>();
+  private final Map<Machine, PubSubClients> pubSub = new HashMap<>();
 
   private interface ChannelTask {
     void run(Channel channel) throws Exception;
@@ -52,6 +55,7 @@ final class QueueWorkload implements Workload {
   QueueWorkload(Site site, List<Machine> nodes) {
     this.nodes = nodes;
     nodes.forEach(node -> ports.put(node, site.network.route(null, node, "amqp")));
+    nodes.forEach(node -> pubSub.put(node, new PubSubClients(site, node)));
   }
 
   @Override
@@ -59,6 +63,9 @@ final class QueueWorkload implements Workload {
     List<Callable<Object>> writes = new ArrayList<>();
     for (Machine node : nodes.stream().filter(Machine::isAlive).toList()) {
       writes.add(client(node, channel -> declareExchange(channel, ledger)));
+      PubSubClients clients = requireNonNull(pubSub.get(node));
+      writes.add(task(() -> clients.writeMqtt(ledger)));
+      writes.add(task(() -> clients.writeStomp(ledger)));
       for (String type : TYPES) {
         String queue = type.equals("stream") ? type : type + node.id;
         writes.add(client(node, channel -> publish(channel, type, queue, ledger)));
@@ -76,9 +83,13 @@ final class QueueWorkload implements Workload {
   }
 
   private Callable<Object> client(Machine node, ChannelTask task) {
+    return task(() -> on(node, task));
+  }
+
+  private static Callable<Object> task(Await.Check write) {
     return () -> {
-      on(node, task);
-      return node;
+      write.run();
+      return write;
     };
   }
 
@@ -129,7 +140,15 @@ final class QueueWorkload implements Workload {
         .path("exchanges")
         .forEach(exchange -> served.put(exchange.path("name").asText(), "definitions"));
     for (JsonNode queue : definitions.path("queues")) {
-      on(node, channel -> browse(channel, queue.path("name").asText(), served));
+      String name = queue.path("name").asText();
+      if (!name.contains("-subscription-")) {
+        on(node, channel -> browse(channel, name, served));
+      }
+    }
+    PubSubClients through = requireNonNull(pubSub.get(node));
+    through.readRetained(served);
+    for (PubSubClients writers : pubSub.values()) {
+      writers.readQueued(through, served);
     }
     return served;
   }
@@ -191,7 +210,9 @@ final class QueueWorkload implements Workload {
 
   @Override
   public boolean isFsynced(String place) {
-    return place.startsWith("quorum") || place.equals("definitions");
+    return place.startsWith("quorum")
+        || place.equals("definitions")
+        || place.equals(PubSubClients.RETAINED);
   }
 
   @Override

@@ -22,6 +22,8 @@ import java.util.Map;
  */
 final class RabbitLayout {
   static final String ROLE = "rabbit";
+  static final String PLUGINS = "rabbitmq_management,rabbitmq_mqtt,rabbitmq_stomp";
+  static final String PREFETCH = "mqtt.prefetch = " + PubSubClients.PREFETCH + "\n";
 
   private static final String NAME = "RABBITMQ_NODENAME";
   private static final String REGISTRY = "CASTELLAN_NODE_REGISTRY";
@@ -42,7 +44,7 @@ final class RabbitLayout {
       config.put(REGISTRY, data.resolveSibling("registry").toString());
       config.put(NAME, name(node));
       config.put("RABBITMQ_ERLANG_COOKIE", "secret");
-      config.put("RABBITMQ_ENABLED_PLUGINS", "rabbitmq_management");
+      config.put("RABBITMQ_ENABLED_PLUGINS", PLUGINS);
       config.put("RABBITMQ_DIST_PORT", "" + node.port("cluster"));
       config.put("CONF", listeners(node));
       node.mistakes.put("name", Map.of(NAME, "typo@127.0.0.1"));
@@ -78,8 +80,15 @@ final class RabbitLayout {
 
   /** Returns the lines of rabbitmq.conf for the ports of {@link QueueWorkload}. */
   static String listeners(Machine node) {
-    return "castellan.default_ip = 127.0.0.1\nlisteners.tcp.default = %s\nmanagement.tcp.port = %s\n"
-        .formatted(node.port("amqp"), node.port("http"));
+    return PREFETCH
+        + """
+        castellan.default_ip = 127.0.0.1
+        listeners.tcp.default = %s
+        management.tcp.port = %s
+        mqtt.listeners.tcp.default = %s
+        stomp.listeners.tcp.default = %s
+        """
+            .formatted(node.port("amqp"), node.port("http"), node.port("mqtt"), node.port("stomp"));
   }
 
   static String name(Machine node) {

@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -35,7 +36,9 @@ final class Switchboard implements AutoCloseable {
   private final boolean proxied;
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final Set<Closeable> sockets = ConcurrentHashMap.newKeySet();
+  private final Map<Closeable, List<Machine>> endsBySocket = new ConcurrentHashMap<>();
   private Predicate<List<Machine>> held = ends -> false;
+  private Predicate<List<Machine>> severed = ends -> false;
 
   /** Without {@code proxied}, connections are direct, so that a stopped node refuses them. */
   Switchboard(boolean proxied) {
@@ -75,7 +78,18 @@ final class Switchboard implements AutoCloseable {
     notifyAll();
   }
 
-  void release() {
+  /** Closes the connections whose ends match, and new ones until {@link #release}. */
+  synchronized void sever(Predicate<List<Machine>> connections) throws IOException {
+    severed = connections;
+    for (var connection : endsBySocket.entrySet()) {
+      if (severed.test(connection.getValue())) {
+        connection.getKey().close();
+      }
+    }
+  }
+
+  synchronized void release() {
+    severed = ends -> false;
     hold(ends -> false);
   }
 
@@ -86,6 +100,7 @@ final class Switchboard implements AutoCloseable {
       int length = Math.max(0, source.getInputStream().read(first));
       Machine from = caller.of(new String(first, 0, length, ISO_8859_1));
       List<Machine> ends = from == null ? List.of(to) : List.of(from, to);
+      endsBySocket.put(source, ends);
       awaitRelease(ends);
       target.getOutputStream().write(first, 0, length);
       spawn(source, () -> copy(target, source, ends));
@@ -107,9 +122,13 @@ final class Switchboard implements AutoCloseable {
     }
   }
 
-  private synchronized void awaitRelease(List<Machine> ends) throws InterruptedException {
+  private synchronized void awaitRelease(List<Machine> ends)
+      throws IOException, InterruptedException {
     while (held.test(ends)) {
       wait();
+    }
+    if (severed.test(ends)) {
+      throw new IOException("severed");
     }
   }
 
@@ -123,6 +142,7 @@ final class Switchboard implements AutoCloseable {
             // One end has closed the connection, or the trial is over.
           } finally {
             sockets.remove(socket);
+            endsBySocket.remove(socket);
           }
         });
   }

@@ -1,5 +1,6 @@
 package io.castellan.server.amqpnode;
 
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.health.HealthSource;
 import io.castellan.server.kafka.broker.KafkaBroker;
@@ -55,6 +56,11 @@ public class RabbitProcess implements AutoCloseable {
 
   public @Nullable KafkaBroker broker() {
     return node.store() instanceof EmbeddedStore store ? store.broker() : null;
+  }
+
+  /** Returns the AMQP server's core, and throws if none runs. */
+  public AmqpBroker amqp() {
+    return Optional.ofNullable(node.app()).orElseThrow().server().broker();
   }
 
   public void kill() {

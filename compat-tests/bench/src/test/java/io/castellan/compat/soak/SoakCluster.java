@@ -31,8 +31,9 @@ import org.apache.zookeeper.client.ZKClientConfig;
 
 /**
  * Three Castellan nodes, each a ZooKeeper server and a broker in its own network namespace. They
- * also serve AMQP. Its clients use plaintext; all other traffic uses TLS with client certificates.
- * In {@link MetadataMode KRaft mode}, a controller takes the place of each ZooKeeper server.
+ * also serve AMQP, MQTT and STOMP, whose clients use plaintext; all other traffic uses TLS with
+ * client certificates. In {@link MetadataMode KRaft mode}, a controller takes the place of each
+ * ZooKeeper server.
  */
 final class SoakCluster implements AutoCloseable {
   static final List<Integer> NODE_IDS = List.of(1, 2, 3);
@@ -84,7 +85,11 @@ final class SoakCluster implements AutoCloseable {
       ApacheServerLauncher.write(directory(id).resolve("server.properties"), serverProperties(id));
       ApacheServerLauncher.write(
           directory(id).resolve("rabbitmq.conf"),
-          List.of("listeners.tcp.default = 5672", "loopback_users = none"));
+          List.of(
+              "listeners.tcp.default = 5672",
+              "mqtt.listeners.tcp.default = 1883",
+              "stomp.listeners.tcp.default = 61613",
+              "loopback_users = none"));
       start(id);
     }
     admin = Admin.create(clientConfig());
@@ -261,6 +266,8 @@ final class SoakCluster implements AutoCloseable {
                 directory(id).toString(),
                 "RABBITMQ_NODENAME",
                 "rabbit@node" + id,
+                "RABBITMQ_ENABLED_PLUGINS",
+                "rabbitmq_management,rabbitmq_mqtt,rabbitmq_stomp",
                 "CASTELLAN_OPTS",
                 "-XX:NativeMemoryTracking=summary "
                     + compiler

@@ -1,6 +1,7 @@
 package io.castellan.compat.soak;
 
 import io.castellan.compat.harness.MetadataMode;
+import io.castellan.testing.pubsub.PubSubLaw;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,7 +41,7 @@ final class SoakMain {
       new EnumMap<>(FaultInjector.Kind.class);
   private Duration longestRecovery = Duration.ZERO;
 
-  private SoakMain(SoakCluster cluster) {
+  private SoakMain(SoakCluster cluster, long seed) {
     this.cluster = cluster;
     for (String compressionType : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
       producers.add(new IdempotentProducerWorkload(cluster, SoakCluster.TOPIC, compressionType));
@@ -60,6 +61,9 @@ final class SoakMain {
     workloads.add(new AmqpWorkload("classic", false));
     workloads.add(new AmqpWorkload("quorum", false));
     workloads.addAll(idleQueues);
+    for (PubSubLaw law : PubSubLaw.values()) {
+      workloads.add(new PubSubWorkload(law, seed));
+    }
   }
 
   /** The arguments are a directory, the duration in seconds, the seed and the nodes' namespaces. */
@@ -88,7 +92,7 @@ final class SoakMain {
     try (IpPacketFaultInjector relay =
             new IpPacketFaultInjector(Files.createDirectory(directory.resolve("relay")));
         SoakCluster cluster = new SoakCluster(directory, namespaces)) {
-      test = new SoakMain(cluster);
+      test = new SoakMain(cluster, seed);
       test.startWorkloads();
       AmqpFootprint footprint = new AmqpFootprint(cluster);
       test.injectFaults(new FaultInjector(cluster, relay, seed), duration);
@@ -139,11 +143,15 @@ final class SoakMain {
     for (int i = 0; i < before.length; i++) {
       SoakClientWorkload workload = workloads.get(i);
       long completed = before[i];
-      // Do not require progress from consumers, because some of them pause on purpose. Only check
-      // that they have not failed.
+      // Do not require progress from consumers, because some of them pause on purpose. A history of
+      // MQTT
+      // or STOMP has its own deadline. Only check that they have not failed.
       workload.await(
           "to make progress",
-          () -> consumers.contains(workload) || workload.completed() > completed);
+          () ->
+              consumers.contains(workload)
+                  || workload instanceof PubSubWorkload
+                  || workload.completed() > completed);
     }
     return elapsed().minus(start);
   }

@@ -194,6 +194,11 @@ public final class StateBudget {
       return StateBudget.this;
     }
 
+    public long used(StateKind kind) {
+      AtomicLong bytes = held.get(kind);
+      return bytes == null ? 0 : bytes.get();
+    }
+
     /** See {@link StateBudget#open}. */
     public Account open(StateKind kind) {
       return new Account(kind, this);

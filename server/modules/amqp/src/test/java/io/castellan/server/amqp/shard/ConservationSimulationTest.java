@@ -50,7 +50,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * The conservation law: each confirmed message is acknowledged, still held, passed on as a dead
  * letter, or dropped by a rule that the user set. Queues on three shards dead-letter into each
  * other, expire and are deleted, while leaders change, nodes pause and the clock jumps. The model
- * knows only what clients were told, and when. {@code -Dcastellan.seed=N} runs one seed.
+ * knows only what clients were told, and when. {@code -Dcastellan.seed=N} runs one seed. {@link
+ * io.castellan.testing.pubsub.PubSubLaw} continues the law to the clients of MQTT and STOMP.
  */
 class ConservationSimulationTest {
   private static final int STEPS = 600;
