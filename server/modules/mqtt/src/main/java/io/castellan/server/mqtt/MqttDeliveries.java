@@ -81,6 +81,11 @@ final class MqttDeliveries {
   CompletableFuture<Void> resume() {
     Queue reliable = context.queue(1);
     Queue other = context.queue(0);
+    if (context.session().record().queues().stream()
+        .anyMatch(id -> client.broker.definitions().queue(id) == null)) {
+      // It went during the claim. The next CONNACK tells the client to subscribe again.
+      return failedFuture(ReasonCode.REJECTED.because("a queue of its session was deleted"));
+    }
     if (reliable != null) {
       context
           .session()

@@ -4,6 +4,7 @@ import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.amqp.definition.QueueSettings;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -17,7 +18,7 @@ record SessionId(String vhost, String clientId) {
 
   /** Returns the queue for subscriptions with a QoS. Those with 2 share that for 1. */
   String queueName(int qos) {
-    return "mqtt-subscription-" + clientId + (qos == 0 ? "qos0" : "qos1");
+    return QueueSettings.SESSION_PREFIX + clientId + (qos == 0 ? "qos0" : "qos1");
   }
 
   List<Queue> queues(Definitions definitions) {

@@ -215,6 +215,22 @@ class MqttFrontEndTest {
   }
 
   @Test
+  void aQueueWhoseTimerIsAheadOfItsSessionStays() throws Exception {
+    connect(0, session("near", 1000)).subscribe("t", 1).disconnect();
+    guest().publish("t", "kept", false);
+    var queue = requireNonNull(definitions().queue("/", "mqtt-subscription-nearqos1"));
+    change(
+        new Change.SetArguments(queue.id(), queue.arguments().with("x-expires", FieldValue.of(1))));
+    try (var amqp = cluster.connect(0)) {
+      amqp.createChannel().queueDeclare("later", true, false, false, Map.of("x-expires", 500));
+    }
+    Await.until("a later expiry", () -> definitions().queue("/", "later") == null);
+    MqttPeer device = open(0);
+    assertTrue(device.connect(session("near", 1000)));
+    assertEquals("t=kept", device.receive());
+  }
+
+  @Test
   void aSessionWhoseQueueWasDeletedIsNotPresent() throws Exception {
     connect(0, session("d", 100)).subscribe("a", 0).subscribe("b", 1).disconnect();
     change(new Change.Delete(Definition.Queue.key("/", "mqtt-subscription-dqos1")));

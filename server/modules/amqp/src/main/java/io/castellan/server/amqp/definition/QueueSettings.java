@@ -24,6 +24,11 @@ public record QueueSettings(
     long deliveryLimit,
     long consumerTimeoutMs) {
   public static final long NONE = Long.MAX_VALUE;
+
+  /** Starts the name of a queue that belongs to a client's session. */
+  public static final String SESSION_PREFIX = "mqtt-subscription-";
+
+  private static final long SESSION_GRACE_MS = 60_000;
   private static final int DEFAULT_DELIVERY_LIMIT = 20;
 
   /** The settings of a queue whose definition has not arrived yet. */
@@ -74,7 +79,7 @@ public record QueueSettings(
     return new QueueSettings(
         queue.type(),
         queue.autoDelete(),
-        limit(values.apply("expires"), NONE),
+        expiresMs(queue, limit(values.apply("expires"), NONE)),
         limit(values.apply("message-ttl"), NONE),
         limit(values.apply("max-length"), NONE),
         limit(values.apply("max-length-bytes"), NONE),
@@ -88,6 +93,18 @@ public record QueueSettings(
         single != null && Objects.equals(single.asBoolean(), true),
         quorum ? limit(values.apply("delivery-limit"), DEFAULT_DELIVERY_LIMIT) : NONE,
         limit(values.apply("consumer-timeout"), NONE));
+  }
+
+  /**
+   * A session deletes its queues when it expires. Their own timers start earlier, with the end of
+   * the consumer, and must not take a queue from a client that resumes the session in time.
+   */
+  private static long expiresMs(Queue queue, long limitMs) {
+    boolean followsSession =
+        queue.name().startsWith(SESSION_PREFIX)
+            && limitMs != NONE
+            && limitMs == limit(queue.arguments().get("x-expires"), NONE);
+    return followsSession ? limitMs + SESSION_GRACE_MS : limitMs;
   }
 
   private static long limit(@Nullable FieldValue value, long absent) {
