@@ -13,7 +13,9 @@ import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ShortString;
+import io.castellan.amqp.protocol.Utf8;
 import io.castellan.server.amqp.message.Message;
+import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -29,6 +31,7 @@ import java.util.stream.Stream;
 final class ForwardedProperties {
   private static final byte[] NONE = {};
   private static final String REPLY_HEADER = "x-reply-to-topic";
+  private static final String CORRELATION_HEADER = "x-correlation-id";
   private static final int MAX_STRING_BYTES = 65_535;
 
   /** AMQP's properties must fit one frame, of 128 KiB by default. */
@@ -82,8 +85,12 @@ final class ForwardedProperties {
       Object value = header.getValue().value();
       if (name.equals(REPLY_HEADER) && value instanceof String key && MqttTopics.isTopic(key)) {
         write(out, RESPONSE_TOPIC, topics.topic(key));
-      } else if (!name.startsWith("x-")
-          && (value instanceof String || value instanceof Number || value instanceof Boolean)) {
+      } else if (name.equals(CORRELATION_HEADER) && value instanceof String data) {
+        int length = ShortString.length(data);
+        if (properties.correlationId() == null && length <= MAX_STRING_BYTES) {
+          Utf8.write(out.writeByte(CORRELATION_DATA).writeShort(length), data);
+        }
+      } else if (value instanceof String || value instanceof Number || value instanceof Boolean) {
         write(out, USER_PROPERTY, name, value.toString());
       }
     }
@@ -91,7 +98,7 @@ final class ForwardedProperties {
   }
 
   /** Returns what AMQP can carry of a message's properties. */
-  static BasicProperties toAmqp(Publication message, long ttlMs, MqttTopics topics) {
+  static BasicProperties toAmqp(Publication message, long ttlMs, MqttTopics topics, Clock clock) {
     String contentType = null;
     String correlationId = null;
     Map<String, FieldValue> headers = new TreeMap<>();
@@ -103,7 +110,7 @@ final class ForwardedProperties {
         continue;
       }
       String name =
-          id == USER_PROPERTY ? read(in) : id == RESPONSE_TOPIC ? REPLY_HEADER : "x-correlation-id";
+          id == USER_PROPERTY ? read(in) : id == RESPONSE_TOPIC ? REPLY_HEADER : CORRELATION_HEADER;
       String value = id == RESPONSE_TOPIC ? topics.key(read(in)) : read(in);
       int size = 8 + ShortString.length(name) + ShortString.length(value);
       if (id == CONTENT_TYPE) {
@@ -126,7 +133,7 @@ final class ForwardedProperties {
         null,
         ttlMs == Message.NO_TTL ? null : Long.toString(ttlMs),
         null,
-        null,
+        ttlMs == Message.NO_TTL ? null : clock.wallClockMs() / 1000,
         null,
         null,
         null,

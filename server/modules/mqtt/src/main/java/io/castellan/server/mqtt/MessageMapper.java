@@ -93,7 +93,7 @@ final class MessageMapper {
         config.exchange(),
         topics.key(topic),
         topic.indexOf('.') < 0 ? List.of() : List.of(topics.levelKey(topic)),
-        ForwardedProperties.toAmqp(publication, ttlMs, topics).toBytes(),
+        ForwardedProperties.toAmqp(publication, ttlMs, topics, clock).toBytes(),
         publication.payload(),
         publication.qos() > 0,
         -1,
@@ -128,9 +128,7 @@ final class MessageMapper {
         message.body(),
         message.persistent() ? 1 : 0,
         false,
-        message.ttlMs() == Message.NO_TTL
-            ? Publication.NEVER
-            : clock.wallClockMs() + message.ttlMs(),
+        Publication.NEVER, // How much is left of its expiration is not known.
         ForwardedProperties.fromAmqp(message, topics));
   }
 
