@@ -13,6 +13,8 @@ import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.json.JsonMappers;
 import io.netty.handler.codec.mqtt.MqttConnectPayload;
 import java.security.cert.X509Certificate;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds a client's user and vhost, in RabbitMQ's order. */
@@ -30,14 +32,18 @@ final class MqttLogin {
                 certificate, config.clientIdFrom(), config.sanType(), config.sanIndex()))) {
       throw ReasonCode.BAD_CLIENT_ID.because("the client id is not the one in its certificate");
     }
+    String certified =
+        config.certLogin() && certificate != null
+            ? ClientLogin.certificateUser(client, certificate)
+            : null;
     String name = given.userName();
     byte[] password = given.passwordInBytes();
-    String vhost = null;
+    String named = null;
     String user;
     try {
       if (name != null && password != null) {
         int colon = name.lastIndexOf(':');
-        vhost = colon < 0 ? null : name.substring(0, colon);
+        named = colon < 0 ? null : name.substring(0, colon);
         user =
             ClientLogin.withPassword(
                 client, "PLAIN", name.substring(colon + 1), new String(password, UTF_8));
@@ -47,9 +53,8 @@ final class MqttLogin {
             "PLAIN",
             requireNonNullElse(name, ""),
             "it has only one of a user name and a password");
-      } else if (certificate != null && config.certLogin()) {
+      } else if (certified != null) {
         user = ClientLogin.withCertificate(client);
-        vhost = lookUp(definitions, "mqtt_default_vhosts", user);
       } else if (config.allowAnonymous()) {
         user = ClientLogin.anonymously(client);
       } else {
@@ -59,15 +64,13 @@ final class MqttLogin {
     } catch (AmqpException refused) {
       throw ReasonCode.BAD_LOGIN.because(refused.detail());
     }
-    if (vhost == null) {
-      vhost =
-          requireNonNullElse(
-              lookUp(
-                  definitions,
-                  "mqtt_port_to_vhost_mapping",
-                  Integer.toString(client.local.getPort())),
-              config.vhost());
-    }
+    String byPort =
+        lookUp(definitions, "mqtt_port_to_vhost_mapping", Integer.toString(client.local.getPort()));
+    Stream<@Nullable String> vhosts =
+        certified == null
+            ? Stream.of(named, byPort)
+            : Stream.of(lookUp(definitions, "mqtt_default_vhosts", certified), byPort, named);
+    String vhost = vhosts.filter(Objects::nonNull).findFirst().orElse(config.vhost());
     try {
       ClientLogin.checkVhost(definitions, vhost, user);
     } catch (AmqpException refused) {

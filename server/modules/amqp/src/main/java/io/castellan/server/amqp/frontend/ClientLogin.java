@@ -73,14 +73,14 @@ public final class ClientLogin {
     if (certificate == null) {
       throw refuse(client, "EXTERNAL", "", "the client sent no certificate");
     }
+    return check(client, "EXTERNAL", certificateUser(client, certificate), null, true);
+  }
+
+  /** Returns the user that a certificate names. */
+  public static String certificateUser(ClientSocket client, X509Certificate certificate) {
     AmqpConfig config = client.broker.config();
-    String user =
-        certificateName(
-            certificate,
-            config.certLoginFrom(),
-            config.certLoginSanType(),
-            config.certLoginSanIndex());
-    return check(client, "EXTERNAL", user, null, true);
+    return certificateName(
+        certificate, config.certLoginFrom(), config.certLoginSanType(), config.certLoginSanIndex());
   }
 
   private static String check(
