@@ -94,7 +94,11 @@ record ConnectRequest(
 
   /** Returns the version as RabbitMQ shows it. */
   String version() {
-    return isV5() ? "5-0" : level == 4 ? "3-1-1" : "3-1-0";
+    return isV5() ? "5-0" : level == 4 ? "3-1-1" : "3-1";
+  }
+
+  String metricsLabel() {
+    return isV5() ? "mqtt50" : level == 4 ? "mqtt311" : "mqtt310";
   }
 
   int heapBytes() {

@@ -248,8 +248,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
     if (ended) {
       return;
     }
-    ClientChannel channel =
-        new ClientChannel(client, 0, checked.access(), "mqtt" + checked.version().replace("-", ""));
+    ClientChannel channel = new ClientChannel(client, 0, checked.access(), checked.metricsLabel());
     MqttContext context =
         new MqttContext(
             front,

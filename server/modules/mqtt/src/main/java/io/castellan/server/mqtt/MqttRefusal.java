@@ -43,6 +43,7 @@ final class MqttRefusal extends RuntimeException {
       case NOT_ALLOWED, RESOURCE_ERROR, PRECONDITION_FAILED -> ReasonCode.QUOTA_EXCEEDED;
       case CONNECTION_FORCED ->
           Connections.isStopping(error) ? ReasonCode.SHUTTING_DOWN : ReasonCode.ADMINISTRATIVE;
+      case NOT_FOUND -> ReasonCode.UNSPECIFIED;
       default -> ReasonCode.REJECTED;
     };
   }

@@ -59,9 +59,12 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
 
   /** Returns whether RabbitMQ would give a queue its type for clean MQTT sessions at QoS 0. */
   static boolean isQos0(Queue queue) {
-    return queue.isExclusive()
-        && queue.name().startsWith("mqtt-subscription-")
-        && queue.name().endsWith("qos0");
+    return isCleanSession(queue) && queue.name().endsWith("qos0");
+  }
+
+  /** RabbitMQ shows these queues as durable, although they end with their MQTT connection. */
+  private static boolean isCleanSession(Queue queue) {
+    return queue.isExclusive() && queue.name().startsWith("mqtt-subscription-");
   }
 
   private ManagementResponse list(ManagementRequest request) {
@@ -145,6 +148,8 @@ record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) 
             DefinitionViews.queue(queue),
             "type",
             isQos0(queue) ? QOS0_TYPE : queue.type().label(),
+            "durable",
+            queue.durable() || isCleanSession(queue),
             "exclusive",
             queue.isExclusive(),
             "state",
