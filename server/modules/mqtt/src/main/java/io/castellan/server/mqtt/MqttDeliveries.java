@@ -15,6 +15,7 @@ import io.castellan.server.amqp.frontend.ClientChannel;
 import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.message.MemoryPool;
+import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -340,17 +342,9 @@ final class MqttDeliveries {
       if (replayId != MessageMapper.LIVE) {
         return send(delivery, message, replayId == 0 ? List.of() : List.of(replayId));
       }
-      List<MqttSubscription> matches = context.subscriptions().matching(message.topic(), qos);
-      if (matches.size() > 1
-          && matches.stream().anyMatch(match -> MessageMapper.isFor(delivery.message(), match))) {
-        matches.removeIf(match -> !MessageMapper.isFor(delivery.message(), match));
-      } else if (matches.isEmpty()) {
-        matches = context.subscriptions().routing(message.topic(), qos);
-        if (!matches.isEmpty()
-            && delivery.message().origin() != null
-            && !context.session().record().imported()) {
-          return settle(delivery, Outcome.ACK); // See MqttTopics.
-        }
+      List<MqttSubscription> matches = subscriptionsFor(delivery.message(), message.topic());
+      if (matches == null) {
+        return settle(delivery, Outcome.ACK);
       }
       // The exchange of a message whose subscription has ended may have begun with QoS 2.
       int granted = matches.isEmpty() && qos > 0 && delivery.redelivered() ? 2 : qos;
@@ -386,6 +380,27 @@ final class MqttDeliveries {
               delivery.receipt(),
               message.qos() == 1 ? MqttMessageType.PUBACK : MqttMessageType.PUBREC));
       return true;
+    }
+
+    /**
+     * Returns null for a copy that a binding got although its filter does not match; see {@link
+     * MqttTopics}.
+     */
+    private @Nullable List<MqttSubscription> subscriptionsFor(Message copy, String topic) {
+      Predicate<MqttSubscription> intended = each -> MessageMapper.isFor(copy, each);
+      List<MqttSubscription> matches = context.subscriptions().matching(topic, qos);
+      for (MqttSubscription match : matches) {
+        if (intended.test(match)) {
+          return matches.size() == 1 ? matches : matches.stream().filter(intended).toList();
+        }
+      }
+      if (copy.origin() == null || context.session().record().imported()) {
+        return matches.isEmpty() ? context.subscriptions().routing(topic, qos) : matches;
+      }
+      return context.subscriptions().routing(topic, qos).stream()
+              .anyMatch(each -> matches.isEmpty() || intended.test(each))
+          ? null
+          : matches;
     }
 
     private boolean settle(QueueClient.Delivery delivery, Outcome outcome) {

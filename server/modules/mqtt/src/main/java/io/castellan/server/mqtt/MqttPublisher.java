@@ -209,9 +209,7 @@ final class MqttPublisher {
       List<ExchangeRouter.Share> shares = new ArrayList<>();
       List<Queue> queues = client.broker.router().route(table, message, shares);
       for (int qos = 0; qos <= 1 && context.request().isV5(); qos++) {
-        List<MqttSubscription> own = context.subscriptions().matching(topic, qos);
-        own.removeIf(MqttSubscription::isShared);
-        if (!own.isEmpty() && own.stream().allMatch(MqttSubscription::noLocal)) {
+        if (context.subscriptions().skipsOwn(topic, qos)) {
           queues.remove(context.queue(qos));
         }
       }

@@ -18,6 +18,7 @@ import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.routing.ExchangeRouter;
 import io.netty.util.NetUtil;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -216,12 +217,29 @@ final class MqttSession {
               CompletableFuture<Void> stored = new CompletableFuture<>();
               Confirm confirm = new Confirm(ok -> stored.complete(null));
               if (isHeld()) {
-                worker.publish(access, table, message, confirm);
+                route(access, table, message, publication.topic(), confirm);
               }
               confirm.done(true);
               return bounded(stored, worker);
             })
         .thenCompose(unused -> retained);
+  }
+
+  private void route(
+      VhostAccess access, ExchangeRouter.Table table, Message will, String topic, Confirm confirm) {
+    List<ExchangeRouter.Share> shares = new ArrayList<>();
+    List<Queue> queues = broker.router().route(table, will, shares);
+    SubscriptionSet own = new SubscriptionSet(id, broker.definitions(), front);
+    for (int qos = 0; qos <= 1; qos++) {
+      if (own.skipsOwn(topic, qos)) {
+        queues.remove(broker.definitions().queue(id.vhost(), id.queueName(qos)));
+      }
+    }
+    worker.enqueue(access, queues, will, confirm);
+    for (ExchangeRouter.Share share : shares) {
+      worker.enqueue(
+          access, List.of(share.queue()), MessageMapper.forShare(will, share.group()), confirm);
+    }
   }
 
   /** Completes with a future, or after {@link #STORE_WAIT_MS}. */

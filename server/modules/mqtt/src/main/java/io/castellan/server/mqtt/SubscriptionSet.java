@@ -76,6 +76,13 @@ final class SubscriptionSet {
     return found;
   }
 
+  /** Returns whether No Local keeps the session's own message out of one of the two queues. */
+  boolean skipsOwn(String topic, int queueQos) {
+    List<MqttSubscription> own = matching(topic, queueQos);
+    own.removeIf(MqttSubscription::isShared);
+    return !own.isEmpty() && own.stream().allMatch(MqttSubscription::noLocal);
+  }
+
   /** Returns those whose bindings get a topic, whether or not they match it. */
   List<MqttSubscription> routing(String topic, int queueQos) {
     return all()
