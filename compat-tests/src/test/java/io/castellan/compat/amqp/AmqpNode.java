@@ -67,7 +67,8 @@ public final class AmqpNode implements AutoCloseable {
     return start(product, directory, plugins, config, Map.of());
   }
 
-  static AmqpNode start(
+  /** Also names the ports that the config opens, such as {@code mqtt/tls}. */
+  public static AmqpNode start(
       Product product,
       Path directory,
       List<String> plugins,

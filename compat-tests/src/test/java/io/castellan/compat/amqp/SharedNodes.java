@@ -79,39 +79,29 @@ public final class SharedNodes {
         new ArrayList<>(
             List.of(
                 "listeners.ssl.default = 127.0.0.1:" + tlsPort,
-                "ssl_options.cacertfile = " + tls.authorityFile(),
-                "ssl_options.certfile = " + tls.certificateFile(),
-                "ssl_options.keyfile = " + tls.keyFile(),
-                "ssl_options.verify = verify_peer",
-                "ssl_options.fail_if_no_peer_cert = false",
                 "auth_mechanisms.1 = PLAIN",
                 "auth_mechanisms.2 = AMQPLAIN",
                 "auth_mechanisms.3 = ANONYMOUS",
                 "auth_mechanisms.4 = EXTERNAL",
                 "auth_mechanisms.5 = RABBIT-CR-DEMO",
                 "max_message_size = " + MAX_MESSAGE_BYTES,
+                "mqtt.max_packet_size_authenticated = " + MAX_MESSAGE_BYTES,
                 "prometheus.tcp.ip = 127.0.0.1",
                 "prometheus.tcp.port = " + prometheusPort));
+    config.addAll(tls.sslOptions());
     List<String> plugins = new ArrayList<>(PLUGINS);
     Map<String, Integer> ports =
         new HashMap<>(Map.of("tls", tlsPort, "prometheus", prometheusPort));
     for (ProtocolPlugin plugin : ProtocolPlugin.values()) {
-      if (product == Product.RABBITMQ || hasFrontEnd(plugin)) {
-        int port = FreePorts.free();
-        plugins.add(plugin.pluginName());
-        ports.put(plugin + "/tls", port);
-        config.addAll(plugin.tlsListener(port, tls));
-      }
+      int port = FreePorts.free();
+      plugins.add(plugin.pluginName());
+      ports.put(plugin + "/tls", port);
+      config.addAll(plugin.tlsListener(port, tls));
     }
     AmqpNode node =
         AmqpNode.start(product, WORKSPACE.directory(product.toString()), plugins, config, ports);
     node.processes().forEach(process -> ProcessLeakCheck.exempt(process.pid()));
     return node;
-  }
-
-  private static boolean hasFrontEnd(ProtocolPlugin plugin) {
-    String name = plugin.toString().endsWith("mqtt") ? "mqtt/Mqtt" : "stomp/Stomp";
-    return SharedNodes.class.getResource("/io/castellan/server/" + name + "FrontEnd.class") != null;
   }
 
   private static void end() {

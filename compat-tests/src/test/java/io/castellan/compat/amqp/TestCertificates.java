@@ -51,6 +51,18 @@ public record TestCertificates(Path directory) {
     return directory.resolve("server-key.pem");
   }
 
+  /**
+   * Returns the lines of rabbitmq.conf for a server that asks for a certificate, but needs none.
+   */
+  public List<String> sslOptions() {
+    return List.of(
+        "ssl_options.cacertfile = " + authorityFile(),
+        "ssl_options.certfile = " + certificateFile(),
+        "ssl_options.keyfile = " + keyFile(),
+        "ssl_options.verify = verify_peer",
+        "ssl_options.fail_if_no_peer_cert = false");
+  }
+
   /** Returns a client's context, which trusts the authority. */
   public SSLContext clientContext(boolean withCertificate)
       throws IOException, GeneralSecurityException {
