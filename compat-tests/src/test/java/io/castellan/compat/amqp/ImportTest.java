@@ -16,6 +16,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.castellan.compat.deployment.ExternalCommand;
 import io.castellan.compat.harness.BlackholeProxy;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
@@ -23,6 +24,7 @@ import io.castellan.server.amqp.importer.ImportOptions;
 import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
 import io.castellan.testing.Await;
+import io.castellan.testing.ThirdParty;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -40,6 +42,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
+import org.eclipse.paho.mqttv5.client.MqttClient;
+import org.eclipse.paho.mqttv5.client.MqttConnectionOptions;
+import org.eclipse.paho.mqttv5.client.persist.MemoryPersistence;
+import org.eclipse.paho.mqttv5.common.MqttMessage;
+import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -120,6 +127,72 @@ class ImportTest {
     Messages.publish(channel, "events", "b.2", Messages.properties().build(), "new");
     assertEquals(List.of("new"), Messages.drain(channel, "b"));
     assertEquals(404, castellan.http("GET", "users/castellan-import", "").status());
+  }
+
+  @Test
+  void anMqttSessionResumesButItsWillStaysBehind() throws Exception {
+    ThirdParty.require(
+        ExternalCommand.of("which", "mosquitto_sub").succeeds(), "Install mosquitto-clients");
+    MqttConnectionOptions lasting = mqttLogin();
+    lasting.setCleanStart(false);
+    lasting.setSessionExpiryInterval(3600L);
+    MqttProperties delay = new MqttProperties();
+    delay.setWillDelayInterval(600L);
+    lasting.setWill("gone", new MqttMessage(new byte[1], 1, false, null));
+    lasting.setWillMessageProperties(delay);
+    MqttClient device = oldClient("device");
+    device.connect(lasting);
+    device.subscribe("orders/+", 1);
+    device.disconnectForcibly(1, 1, false);
+    device.close();
+    String will = "queues/" + source.name() + "/mqtt-will-device";
+    Await.until("the will", () -> rabbit.http("GET", will, "").status() == 200);
+    Messages.awaitReady(old, "mqtt-will-device", 1);
+    MqttClient online = oldClient("online");
+    online.connect(mqttLogin());
+    online.subscribe("other", 0);
+    online.publish("orders/1", new byte[1], 1, false);
+
+    CliToolResult result = run();
+    online.disconnect();
+    online.close();
+
+    assertSays(3, "Imported 1 messages", result);
+    assertSays(3, "retained messages are not imported", result);
+    assertSays(3, "delayed will", result);
+    assertSays(3, "it is exclusive to a client's connection", result);
+    Channel channel = target("guest", "guest");
+    assertEquals(0, Messages.ready(channel, "mqtt-will-device"));
+    Messages.publish(
+        channel, "amq.topic", "orders.2", Messages.properties().deliveryMode(2).build(), "");
+    // Its own subscription matches nothing, so only the imported one can deliver.
+    assertEquals(
+        List.of("1 orders/1", "1 orders/2"),
+        ExternalCommand.of(
+                "mosquitto_sub -h 127.0.0.1 -V 5 -c -i device -t none -C 2 -W 30 -P guest"
+                    .split(" "))
+            .with(
+                "-u",
+                lasting.getUserName(),
+                "-p",
+                "" + castellan.port(ProtocolPlugin.MQTT),
+                "-F",
+                "%q %t")
+            .output()
+            .lines()
+            .toList());
+  }
+
+  private MqttConnectionOptions mqttLogin() {
+    MqttConnectionOptions options = new MqttConnectionOptions();
+    options.setUserName(source.name() + ":guest");
+    options.setPassword("guest".getBytes(UTF_8));
+    return options;
+  }
+
+  private MqttClient oldClient(String id) throws Exception {
+    return new MqttClient(
+        "tcp://127.0.0.1:" + rabbit.port(ProtocolPlugin.MQTT), id, new MemoryPersistence());
   }
 
   @Test
