@@ -157,7 +157,11 @@ public final class PluginKeys {
     }
     PluginPort port = ports.get(plugin);
     if (port == null) {
-      var unused = plugin.endsWith("mqtt") ? mqtt() : stomp();
+      if (plugin.endsWith("mqtt")) {
+        mqtt();
+      } else {
+        stomp();
+      }
       port = readPort(prefix(plugin));
       UnsupportedKeys.check(settings, plugin);
       ports.put(plugin, port);
