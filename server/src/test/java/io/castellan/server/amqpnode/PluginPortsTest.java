@@ -194,8 +194,12 @@ class PluginPortsTest {
           .expectText("rabbitmq_global_messages_received_total{protocol=\"mqtt311\",} 1")
           .expectText("rabbitmq_global_messages_received_total{protocol=\"amqp091\",} 0")
           .expectText("rabbitmq_global_messages_routed_total{protocol=\"mqtt311\",} 1")
+          .expectText("rabbitmq_global_publishers{protocol=\"mqtt311\",} 1")
           .expectText("rabbitmq_mqtt_sessions 1")
           .expectText("rabbitmq_mqtt_retained_messages 1");
+      new WebConsoleTestClient(port("http/prometheus"))
+          .get("/metrics/per-object")
+          .expectText("rabbitmq_connection_channels{channel=\"" + name);
 
       WebConsoleTestClient browser = new WebConsoleTestClient(port("http"));
       browser

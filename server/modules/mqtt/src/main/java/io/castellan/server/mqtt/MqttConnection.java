@@ -423,7 +423,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
 
   @Override
   public ConnectionCounts counts() {
-    return client.counts(parts == null ? 0 : parts.deliveries.consumers());
+    return parts == null ? client.counts(null, 0) : parts.deliveries.counts();
   }
 
   @Override

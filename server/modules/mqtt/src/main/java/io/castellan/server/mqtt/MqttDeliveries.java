@@ -13,6 +13,7 @@ import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.frontend.ChannelCounters;
 import io.castellan.server.amqp.frontend.ClientChannel;
 import io.castellan.server.amqp.frontend.ClientSocket;
+import io.castellan.server.amqp.frontend.ConnectionCounts;
 import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.Message;
@@ -114,8 +115,8 @@ final class MqttDeliveries {
         other == null ? completedFuture(null) : consume(other, 0));
   }
 
-  int consumers() {
-    return sources.size();
+  ConnectionCounts counts() {
+    return channel.client.counts(channel, sources.size());
   }
 
   boolean isConsuming(int queueQos) {

@@ -51,6 +51,8 @@ public final class ClientChannel {
   /** Completes with {@link #work}. */
   public final CompletableFuture<Void> ended = new CompletableFuture<>();
 
+  final String protocol;
+
   private final PublishCounters publishes;
   private final Set<QueueClient.Subscription> paused = new LinkedHashSet<>();
 
@@ -68,6 +70,7 @@ public final class ClientChannel {
     this.client = client;
     this.number = number;
     this.access = access;
+    this.protocol = protocol;
     counters = new ChannelCounters(client.registry.totals(access.vhost(), client.worker, protocol));
     publishes = client.worker.publishes(protocol);
     work = new Confirm(ok -> ended.complete(null));

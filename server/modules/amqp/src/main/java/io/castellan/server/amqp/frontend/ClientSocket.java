@@ -317,10 +317,17 @@ public final class ClientSocket {
         kind.label() + " " + version);
   }
 
-  /** Returns the numbers of a connection that has no channels. */
-  public ConnectionCounts counts(int consumers) {
+  /** Returns the numbers of a connection that has no listed channels. */
+  public ConnectionCounts counts(@Nullable ClientChannel whole, int consumers) {
     return new ConnectionCounts(
-        exclusives.id(), vhost, receivedBytes, output.sentBytes(), consumers, List.of());
+        exclusives.id(),
+        vhost,
+        whole == null ? kind.protocol() : whole.protocol,
+        receivedBytes,
+        output.sentBytes(),
+        whole != null && whole.counters.snapshot().publish() > 0 ? 1 : 0,
+        consumers,
+        List.of());
   }
 
   /** Sees the bytes that arrive, and hands those that later handlers write to the output. */

@@ -10,7 +10,6 @@ import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.frontend.ClientKind;
 import io.castellan.server.amqp.frontend.ConnectionCounts;
-import io.castellan.server.amqp.frontend.ConnectionInfo;
 import io.castellan.server.amqp.frontend.ConnectionInfo.ChannelInfo;
 import io.castellan.server.amqp.frontend.ConnectionInfo.Traffic;
 import io.castellan.server.amqp.management.NodeReporter.QueueChanges;
@@ -44,7 +43,7 @@ import java.util.stream.Stream;
 final class AmqpScrape {
   private record Owned(Queue queue, QueueStats stats) {}
 
-  private record Open(ConnectionInfo connection, ChannelInfo channel) {}
+  private record Open(ConnectionCounts connection, ChannelInfo channel) {}
 
   /** In the order of {@link StatGroup#TRAFFIC}. */
   private static final List<String> TRAFFIC =
@@ -104,10 +103,10 @@ final class AmqpScrape {
           BlockingWait.result(reporter.changes(QueueChanges.NONE)).shards().stream()
               .flatMap(shard -> shard.totals().stream())
               .toList();
-      List<ConnectionInfo> connections = BlockingWait.result(reporter.connections().describe());
+      List<ConnectionCounts> connections = BlockingWait.result(reporter.connections().sample());
       addNode(reporter.node());
       addTotals(
-          reporter.counts(connections.stream().map(ConnectionCounts::of).toList(), false),
+          reporter.counts(connections, false),
           totals.stream().mapToInt(ShardReport.Total::queues).sum());
       addProtocols(connections);
       addDeadLetters();
@@ -222,7 +221,7 @@ final class AmqpScrape {
             entry -> entry.getValue()[0]);
   }
 
-  private void addProtocols(List<ConnectionInfo> open) {
+  private void addProtocols(List<ConnectionCounts> open) {
     Map<String, Traffic> traffic = reporter.connections().trafficByProtocol();
     protocols.add(ClientKind.AMQP.protocol());
     protocols.addAll(traffic.keySet());
@@ -235,21 +234,19 @@ final class AmqpScrape {
       protocols.add(ClientKind.STOMP.protocol());
     }
 
-    Map<String, List<ConnectionInfo>> clients =
-        open.stream().collect(Collectors.groupingBy(AmqpScrape::protocol));
-    Function<String, Stream<ChannelInfo>> channels =
-        protocol ->
-            clients.getOrDefault(protocol, List.of()).stream().flatMap(c -> c.channels().stream());
-    addByProtocol(
-        "global_connections", "Connections", p -> clients.getOrDefault(p, List.of()).size());
+    Map<String, List<ConnectionCounts>> clients =
+        open.stream().collect(Collectors.groupingBy(ConnectionCounts::protocol));
+    Function<String, Stream<ConnectionCounts>> of =
+        protocol -> clients.getOrDefault(protocol, List.of()).stream();
+    addByProtocol("global_connections", "Connections", p -> of.apply(p).count());
     addByProtocol(
         "global_consumers",
         "Consumers",
-        p -> channels.apply(p).mapToLong(c -> c.consumers().size()).sum());
+        p -> of.apply(p).mapToLong(ConnectionCounts::consumers).sum());
     addByProtocol(
         "global_publishers",
         "Open channels that have published",
-        p -> channels.apply(p).filter(c -> c.traffic().publish() > 0).count());
+        p -> of.apply(p).mapToLong(ConnectionCounts::publishers).sum());
     for (int i = 0; i < TRAFFIC.size(); i++) {
       int index = i;
       addByProtocol(
@@ -258,14 +255,6 @@ final class AmqpScrape {
           p -> traffic.containsKey(p) ? StatGroup.totals(traffic.get(p))[index] : 0);
     }
     addPublishes();
-  }
-
-  private static String protocol(ConnectionInfo connection) {
-    String name = connection.protocol();
-    if (name.contains("MQTT")) {
-      return name.endsWith("5-0") ? "mqtt50" : name.endsWith("3-1-1") ? "mqtt311" : "mqtt310";
-    }
-    return (name.contains("STOMP") ? ClientKind.STOMP : ClientKind.AMQP).protocol();
   }
 
   private void addTable(String name, String help, String table) {
@@ -443,23 +432,31 @@ final class AmqpScrape {
     }
   }
 
-  private void addClients(List<ConnectionInfo> open) {
-    Group<ConnectionInfo> connections =
-        new Group<>(open, c -> MetricLabels.of("channel", c.name()));
+  private void addClients(List<ConnectionCounts> sampled) {
+    Map<String, String> names = new HashMap<>();
+    if (perObject) {
+      BlockingWait.result(reporter.connections().describe())
+          .forEach(c -> names.put(c.id(), c.name()));
+    }
+    Function<ConnectionCounts, String> name = c -> names.getOrDefault(c.id(), "");
+    List<ConnectionCounts> open =
+        sampled.stream().filter(c -> !perObject || names.containsKey(c.id())).toList();
+    Group<ConnectionCounts> connections =
+        new Group<>(open, c -> MetricLabels.of("channel", name.apply(c)));
     connections.add(
-        "connection_incoming_bytes_total", "Bytes received", ConnectionInfo::receivedBytes);
-    connections.add("connection_outgoing_bytes_total", "Bytes sent", ConnectionInfo::sentBytes);
-    connections.add(
-        "connection_channels", "Channels of the connection", ConnectionInfo::listedChannels);
+        "connection_incoming_bytes_total", "Bytes received", ConnectionCounts::receivedBytes);
+    connections.add("connection_outgoing_bytes_total", "Bytes sent", ConnectionCounts::sentBytes);
+    connections.add("connection_channels", "Channels of the connection", c -> c.channels().size());
     List<Open> all =
         open.stream()
             .flatMap(c -> c.channels().stream().map(channel -> new Open(c, channel)))
-            .filter(c -> c.channel.isListed())
             .toList();
     Group<Open> channels =
         new Group<>(
             all,
-            c -> MetricLabels.of("channel", c.connection.name() + " (" + c.channel.number() + ")"));
+            c ->
+                MetricLabels.of(
+                    "channel", name.apply(c.connection) + " (" + c.channel.number() + ")"));
     channels.add(
         "channel_consumers", "Consumers of the channel", c -> c.channel.consumers().size());
     channels.add("channel_messages_unacked", "Unacknowledged deliveries", c -> c.channel.unacked());

@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Sums of numbers by their objects. Not thread-safe. */
@@ -24,8 +23,11 @@ final class StatTotals {
   }
 
   void add(Rows other) {
-    other.rows.forEach(
-        row -> add(row.key, row.values.stream().mapToLong(Long::longValue).toArray()));
+    for (Row row : other.rows) {
+      long[] values = new long[row.values.size()];
+      Arrays.setAll(values, row.values::get);
+      add(row.key, values);
+    }
   }
 
   /** Adds to a vhost's numbers, and to the cluster's. */
@@ -60,8 +62,12 @@ final class StatTotals {
 
   Rows rows() {
     return new Rows(
-        sums.entrySet().stream()
-            .map(sum -> new Row(sum.getKey(), LongStream.of(sum.getValue()).boxed().toList()))
-            .toList());
+        sums.entrySet().stream().map(sum -> new Row(sum.getKey(), boxed(sum.getValue()))).toList());
+  }
+
+  private static List<Long> boxed(long[] values) {
+    Long[] boxes = new Long[values.length];
+    Arrays.setAll(boxes, i -> values[i]);
+    return List.of(boxes);
   }
 }
