@@ -6,6 +6,7 @@ import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.jspecify.annotations.Nullable;
 
 /** Counts the memory of a connection's messages, and decides when its socket is read. */
 public final class InputFlow {
@@ -38,6 +39,11 @@ public final class InputFlow {
 
   private long frameSize;
 
+  /** The bytes of whole WebSocket frames that wait for room, and what passes them on. */
+  private long waitingBytes;
+
+  private @Nullable Runnable onRoom;
+
   InputFlow(ClientSocket client) {
     this.client = client;
     intake =
@@ -68,8 +74,18 @@ public final class InputFlow {
     frameSize = size;
   }
 
+  /**
+   * Counts the whole frames that such a layer holds back. While there are any, the socket is not
+   * read, and the action runs once there {@linkplain #hasRoom is room}.
+   */
+  public void setWaitingFrames(long bytes, Runnable action) {
+    waitingBytes = bytes;
+    onRoom = bytes > 0 ? action : null;
+    onRead(0);
+  }
+
   private long partialBytes() {
-    return frameBytes + client.protocol().partialBytes();
+    return frameBytes + waitingBytes + client.protocol().partialBytes();
   }
 
   private void blockOnAlarm() {
@@ -82,8 +98,8 @@ public final class InputFlow {
 
   void onRead(int bytes) {
     intake.trim(inFlightBytes);
-    intake.onRead(
-        bytes, client.isOpen() ? Math.max(frameSize, client.protocol().announcedBytes()) : 0);
+    long announcedBytes = Math.max(frameSize + waitingBytes, client.protocol().announcedBytes());
+    intake.onRead(bytes, client.isOpen() ? announcedBytes : 0);
     updateReading();
   }
 
@@ -152,16 +168,24 @@ public final class InputFlow {
    * stream.
    */
   void updateReading() {
-    boolean reading = client.socket.config().isAutoRead();
-    boolean wanted =
-        !client.isOpen()
-            || (!blocked
-                && !intake.isWaiting()
-                && inFlightBytes < (reading ? MAX_IN_FLIGHT_BYTES : MAX_IN_FLIGHT_BYTES / 2)
-                && client.output.replyBytes() < MAX_REPLY_BYTES);
-    if (wanted != reading) {
+    boolean room = hasRoom();
+    if (room && onRoom != null) {
+      client.worker.loop().execute(onRoom);
+      onRoom = null;
+    }
+    boolean wanted = !client.isOpen() || (room && !intake.isWaiting() && waitingBytes == 0);
+    if (wanted != client.socket.config().isAutoRead()) {
       client.socket.config().setAutoRead(wanted);
     }
+  }
+
+  /** Returns whether the protocol may get further bytes. */
+  public boolean hasRoom() {
+    boolean reading = client.socket.config().isAutoRead();
+    return !client.isOpen()
+        || (!blocked
+            && inFlightBytes < (reading ? MAX_IN_FLIGHT_BYTES : MAX_IN_FLIGHT_BYTES / 2)
+            && client.output.replyBytes() < MAX_REPLY_BYTES);
   }
 
   void onAlarm() {
