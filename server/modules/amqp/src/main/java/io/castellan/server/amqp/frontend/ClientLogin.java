@@ -42,7 +42,9 @@ public final class ClientLogin {
 
   public static String withPassword(
       ClientSocket client, String mechanism, String user, String password) {
-    return check(client, mechanism, user, password, false);
+    // Every site knows the default credentials, so typing them proves nothing.
+    return check(
+        client, mechanism, user, password, user.equals("guest") && password.equals("guest"));
   }
 
   /** Logs in with credentials that the client has not typed: the config's, or its browser's. */
@@ -101,7 +103,7 @@ public final class ClientLogin {
     } else if (!mayConnectFrom(broker, name, client.peer.getAddress())) {
       reason = "the user can only connect from this machine; see loopback_users";
     } else if (origin != null && (implicit || broker.loopbackUsers().contains(name))) {
-      // Any site's page can reach this machine through its browser, and knows guest's password.
+      // Any site's page can reach this machine through its browser.
       reason =
           "it comes from a page of "
               + origin

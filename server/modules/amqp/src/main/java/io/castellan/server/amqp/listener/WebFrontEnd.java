@@ -25,6 +25,7 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -144,9 +145,10 @@ final class WebFrontEnd implements FrontEnd {
         refuse(context, 503, "web_" + client.kind().protocol() + ".max_connections is reached");
       } else {
         client.socket.closeFuture().addListener(closed -> slots.release());
+        boolean tls = context.pipeline().get(SslHandler.class) != null;
         client.setUpgrade(
             new WebUpgrade(
-                WebOrigins.foreign(headers, client.peer.getAddress(), config.origins()),
+                WebOrigins.foreign(headers, client.peer.getAddress(), tls, config.origins()),
                 headers.get(HttpHeaderNames.AUTHORIZATION)));
         send(
             context,

@@ -20,7 +20,8 @@ final class WebOrigins {
   private WebOrigins() {}
 
   /** Returns a request's origin, or null if it has none, the server's own or an allowed one. */
-  static @Nullable String foreign(HttpHeaders headers, InetAddress peer, List<String> allowed) {
+  static @Nullable String foreign(
+      HttpHeaders headers, InetAddress peer, boolean tls, List<String> allowed) {
     String origin =
         headers.get(HttpHeaderNames.ORIGIN, headers.get(HttpHeaderNames.SEC_WEBSOCKET_ORIGIN));
     if (origin == null
@@ -31,13 +32,15 @@ final class WebOrigins {
     String page = host(origin);
     String server = host(headers.get(HttpHeaderNames.HOST, ""));
     boolean same = !page.isEmpty() && page.equals(server);
-    // Any site can point its own name at 127.0.0.1 (DNS rebinding), so there the same name proves
-    // nothing of a browser. Libraries such as Paho make up an origin from the server's name, but
-    // send no User-Agent, which a page cannot leave out.
+    // Any site can point its own name at this server (DNS rebinding), so without a certificate the
+    // same name proves nothing of a browser. Libraries such as Paho make up an origin from the
+    // server's name, but send no User-Agent, which a page cannot leave out.
+    boolean proven =
+        tls
+            || NetUtil.createByteArrayFromIpAddressString(page) != null
+            || !headers.contains(HttpHeaderNames.USER_AGENT);
     boolean own =
-        peer.isLoopbackAddress()
-            ? isLoopback(page) || (same && !headers.contains(HttpHeaderNames.USER_AGENT))
-            : same || (isLoopback(page) && isLoopback(server));
+        (same && proven) || (isLoopback(page) && (peer.isLoopbackAddress() || isLoopback(server)));
     return own ? null : origin.substring(0, Math.min(origin.length(), MAX_LOGGED_CHARS));
   }
 

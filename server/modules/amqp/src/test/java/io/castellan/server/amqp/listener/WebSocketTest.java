@@ -97,7 +97,11 @@ class WebSocketTest {
           to = Math.min(frames.length(), from + 1 + random.nextInt(from + 1));
           peer.send(frames.substring(from, to));
         }
-        assertTrue(payload.equals(peer.read().payload()), size + " bytes");
+        StringBuilder echo = new StringBuilder();
+        while (echo.length() < size) {
+          echo.append(peer.read().payload());
+        }
+        assertTrue(payload.contentEquals(echo), size + " bytes");
         assertEquals("end", peer.read().payload());
       }
     }
@@ -179,7 +183,11 @@ class WebSocketTest {
     "127.0.0.1, null, localhost, true, false",
     "127.0.0.1, https://app.example, localhost, true, true",
     "127.0.0.1, http://app.example, localhost, true, false",
-    "192.0.2.1, https://mq.example, MQ.example:15675, true, true",
+    "192.0.2.1, http://rebound.example, rebound.example:15675, true, false",
+    "192.0.2.1, https://mq.example, MQ.example:15675, false, true",
+    "192.0.2.1, http://192.0.2.2, 192.0.2.2:15675, true, true",
+    "192.0.2.1, http://[2001:db8::1], [2001:db8::1]:15675, true, true",
+    "192.0.2.1, http://192.0.2.3, 192.0.2.2:15675, true, false",
     "192.0.2.1, http://localhost:3000, 127.0.0.1:15675, true, true",
     "192.0.2.1, http://localhost:3000, mq.example, true, false",
     "192.0.2.1, file://, '', true, false"
@@ -192,8 +200,23 @@ class WebSocketTest {
     }
     InetAddress address = NetUtil.createInetAddressFromIpAddressString(peer);
     assertEquals(
-        own ? null : origin, WebOrigins.foreign(headers, address, List.of("https://app.example")));
-    assertEquals(null, WebOrigins.foreign(headers, address, List.of("*")));
+        own ? null : origin,
+        WebOrigins.foreign(headers, address, false, List.of("https://app.example")));
+    assertEquals(null, WebOrigins.foreign(headers, address, false, List.of("*")));
+  }
+
+  @Test
+  void tlsProvesTheServersName() {
+    HttpHeaders headers =
+        new DefaultHttpHeaders()
+            .add("Origin", "https://mq.example")
+            .add("User-Agent", "Mozilla/5.0");
+    InetAddress peer = NetUtil.createInetAddressFromIpAddressString("192.0.2.1");
+    assertEquals(
+        null, WebOrigins.foreign(headers.set("Host", "mq.example"), peer, true, List.of()));
+    assertEquals(
+        "https://mq.example",
+        WebOrigins.foreign(headers.set("Host", "other.example"), peer, true, List.of()));
   }
 
   /** Returns a client's frame, with a character for each byte. */
