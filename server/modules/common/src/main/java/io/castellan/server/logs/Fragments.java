@@ -3,6 +3,7 @@ package io.castellan.server.logs;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import java.io.ByteArrayOutputStream;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -33,6 +34,10 @@ public final class Fragments {
   private static final byte MAGIC_BYTE = 4;
 
   private static final int MAGIC_INT = 0xf7a6c3e9;
+
+  /** The first four bytes of the magic number. No two occurrences can overlap. */
+  private static final int MAGIC_PREFIX = MAGIC_BYTE << 24 | MAGIC_INT >>> 8;
+
   private static final int LENGTH = 5;
   private static final int LOCATION = 9;
   private static final int CHECKSUM = 17;
@@ -70,6 +75,40 @@ public final class Fragments {
       }
     }
     return false;
+  }
+
+  /**
+   * Returns content without the magic number: a zero follows wherever its first four bytes occur.
+   */
+  public static byte[] escape(byte[] content) {
+    return recode(content, true);
+  }
+
+  /** Reverses {@link #escape}. */
+  public static byte[] unescape(byte[] escaped) {
+    return recode(escaped, false);
+  }
+
+  private static byte[] recode(byte[] bytes, boolean escapes) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream(0);
+    int from = 0;
+    for (int index = 0, lastFour = 0; index < bytes.length; index++) {
+      lastFour = lastFour << 8 | (bytes[index] & 0xff);
+      if (lastFour == MAGIC_PREFIX) {
+        out.write(bytes, from, index + 1 - from);
+        from = index + 1;
+        if (escapes) {
+          out.write(0);
+        } else {
+          from++;
+        }
+      }
+    }
+    if (from == 0) {
+      return bytes;
+    }
+    out.write(bytes, from, bytes.length - from);
+    return out.toByteArray();
   }
 
   /** Returns the offset of the record that a fragment was written for. */

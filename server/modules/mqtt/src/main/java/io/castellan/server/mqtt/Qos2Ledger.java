@@ -4,6 +4,7 @@ import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.server.amqp.wire.WireId;
+import io.castellan.server.logs.Fragments;
 import java.util.Collection;
 import java.util.stream.Stream;
 
@@ -53,14 +54,15 @@ final class Qos2Ledger {
 
   <T extends Entry> Stream<T> load(Class<T> kind) {
     return states().stream()
-        .map(state -> CODEC.fromBytes(state.value()))
+        .map(state -> CODEC.fromBytes(Fragments.unescape(state.value())))
         .filter(kind::isInstance)
         .map(kind::cast);
   }
 
   /** Adds to the writer's next batch. */
   void put(Entry entry) {
-    writer.put(new ClientState(id.vhost(), TABLE, name(entry), 0, CODEC.toBytes(entry)));
+    writer.put(
+        new ClientState(id.vhost(), TABLE, name(entry), 0, Fragments.escape(CODEC.toBytes(entry))));
   }
 
   void delete(Entry entry) {

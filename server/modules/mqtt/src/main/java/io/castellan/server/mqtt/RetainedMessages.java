@@ -3,6 +3,7 @@ package io.castellan.server.mqtt;
 import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.wire.RecordCodec;
+import io.castellan.server.logs.Fragments;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.NavigableMap;
@@ -28,7 +29,7 @@ final class RetainedMessages {
   }
 
   static Publication read(ClientState state) {
-    return CODEC.fromBytes(state.value());
+    return CODEC.fromBytes(Fragments.unescape(state.value()));
   }
 
   /** Adds what a publish changes to a writer's batch, and returns whether there is anything. */
@@ -40,7 +41,9 @@ final class RetainedMessages {
     } else {
       // The token keeps the reaper from deleting a later message.
       long token = message.expiresAtMs() == Publication.NEVER ? 0 : MqttSession.newToken();
-      writer.put(new ClientState(vhost, TABLE, message.topic(), token, CODEC.toBytes(message)));
+      writer.put(
+          new ClientState(
+              vhost, TABLE, message.topic(), token, Fragments.escape(CODEC.toBytes(message))));
     }
     return true;
   }

@@ -5,6 +5,7 @@ import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.server.amqp.wire.Tagged;
+import io.castellan.server.logs.Fragments;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -38,11 +39,12 @@ record SessionRecord(
   record Will(Publication message, long delaySeconds, String address) {}
 
   static SessionRecord of(ClientState state) {
-    return CODEC.fromBytes(state.value());
+    return CODEC.fromBytes(Fragments.unescape(state.value()));
   }
 
   ClientState toState(SessionId id, long token) {
-    return new ClientState(id.vhost(), SessionId.TABLE, id.clientId(), token, CODEC.toBytes(this));
+    return new ClientState(
+        id.vhost(), SessionId.TABLE, id.clientId(), token, Fragments.escape(CODEC.toBytes(this)));
   }
 
   SessionRecord heldBy(int newNode, long newIncarnation) {

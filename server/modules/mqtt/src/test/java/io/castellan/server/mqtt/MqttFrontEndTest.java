@@ -28,6 +28,7 @@ import io.castellan.server.amqp.frontend.ConnectionCounts;
 import io.castellan.server.amqp.frontend.Connections;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.Await;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
 import io.netty.handler.codec.mqtt.MqttMessage;
@@ -168,6 +169,21 @@ class MqttFrontEndTest {
     assertEquals("t=next", third.receive());
     third.disconnect();
     assertEquals(Map.of(), definitions().table("/", "mqtt-qos2"));
+  }
+
+  @Test
+  void aRetainedMessageOrAWillMayLookLikeAFragmentOfTheLog() throws Exception {
+    List<String> pieces = List.of("04f7a6c3e9", "04f7a6c3", "04f7a6", "04", "c3", "e9", "00");
+    for (int seed = 0; seed < 10; seed++) {
+      StringBuilder hex = new StringBuilder(pieces.get(0));
+      new Random(seed).ints(50, 0, pieces.size()).forEach(i -> hex.append(pieces.get(i)));
+      MqttPeer watcher = guest().subscribe("will/" + seed, 0);
+      connect(0, withWill("" + seed, 0).willMessage(HexFormat.of().parseHex(hex)).willRetain(true))
+          .close();
+      assertEquals(hex.toString(), ByteBufUtil.hexDump(watcher.delivery().content()));
+      MqttPeer late = guest().subscribe("will/" + seed, 0);
+      assertEquals(hex.toString(), ByteBufUtil.hexDump(late.delivery().content()));
+    }
   }
 
   @Test

@@ -367,6 +367,7 @@ public sealed interface Definition {
    *
    * @param table the kind of value, whose format is the front end's
    * @param token a random number that fences {@linkplain Change.Fenced changes}, or 0
+   * @param value must have passed {@code Fragments.escape} if a client chooses any of its bytes
    */
   @WireId("ClientState")
   record ClientState(String vhost, String table, String name, long token, byte[] value)
