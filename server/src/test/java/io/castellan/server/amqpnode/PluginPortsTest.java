@@ -93,6 +93,15 @@ class PluginPortsTest {
     assertTool("rabbitmq-plugins enable rabbitmq_web_mqtt", 70, ":" + busy.getLocalPort());
     assertFalse(Plugins.read(node.config().enabledPluginsFile()).contains(Plugins.WEB_MQTT));
 
+    // In maintenance mode, the port is not tried until the node is revived.
+    assertTool("rabbitmq-upgrade drain", 0, "");
+    assertTool("rabbitmq-plugins enable rabbitmq_web_mqtt", 0, "");
+    assertTool("rabbitmq-upgrade revive", 0, "");
+    connect("amqp").close();
+    connect("stomp").close();
+    assertTool("rabbitmq-plugins list mqtt", 0, "[E ] rabbitmq_web_mqtt");
+    assertTool("rabbitmq-plugins disable rabbitmq_web_mqtt", 0, "");
+
     busy.close();
     assertTool("rabbitmq-plugins enable rabbitmq_web_mqtt", 0, "started 1 plugins");
     assertTool("rabbitmq-diagnostics check_protocol_listener web-mqtt", 0, "http/web-mqtt");

@@ -157,15 +157,36 @@ public final class AmqpServer implements AutoCloseable {
         clusterId);
   }
 
-  /** Opens the clients' ports that are closed, on the same numbers as before. */
+  /**
+   * Opens the clients' ports that are closed, on the same numbers as before. A plug-in whose port
+   * cannot be opened is stopped.
+   */
   public synchronized void resumeListeners() throws IOException {
     if (closed) {
       throw new IOException("The application has been stopped");
     }
-    for (ClientListeners ports : listeners.values()) {
-      ports.resume();
-    }
+    requireNonNull(listeners.get(ClientKind.AMQP)).resume();
+    Plugins.PROTOCOLS.forEach(this::resumeProtocol);
     connections.setSuspended(false);
+  }
+
+  private void resumeProtocol(String plugin) {
+    ClientListeners ports = listeners.get(kindOf(plugin));
+    try {
+      if (ports != null) {
+        ports.resume();
+      }
+    } catch (IOException | ConfigException e) {
+      log.error("The node runs without {}: {}", plugin, e.getMessage());
+      stopProtocol(kindOf(plugin));
+      Set<String> running = new HashSet<>(broker.plugins());
+      running.remove(plugin);
+      broker.setPlugins(running);
+    }
+  }
+
+  private static ClientKind kindOf(String plugin) {
+    return ClientKind.valueOf(plugin.replace("rabbitmq_", "").toUpperCase(Locale.ROOT));
   }
 
   /** Closes the clients' ports, and leaves the connections open. */
@@ -216,8 +237,7 @@ public final class AmqpServer implements AutoCloseable {
   private synchronized Map<String, String> setProtocols(Set<String> plugins) throws IOException {
     Map<String, String> failures = new TreeMap<>();
     for (String plugin : Plugins.PROTOCOLS) {
-      ClientKind kind =
-          ClientKind.valueOf(plugin.replace("rabbitmq_", "").toUpperCase(Locale.ROOT));
+      ClientKind kind = kindOf(plugin);
       try {
         if (closed || !plugins.contains(plugin)) {
           stopProtocol(kind);
