@@ -1,6 +1,7 @@
 package io.castellan.server.amqp;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,9 +10,12 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.catalog.MemberTracker.Beat;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition.Member;
+import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.testing.Await;
@@ -40,6 +44,8 @@ class OlderNodeTest {
       Set.of("shard-body", "ABANDON", "deleted-queue");
   private static final List<String> QUEUES = List.of("classic", "quorum");
   private static final byte[] LARGE = new byte[600_000];
+
+  private static final String LONG_KEY = "k".repeat(256);
 
   private final Set<String> sent = ConcurrentHashMap.newKeySet();
 
@@ -81,6 +87,38 @@ class OlderNodeTest {
       }
     }
     assertEquals(level == FormatLevel.BASE ? Set.of() : UNKNOWN_TO_BASE, sent);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {FormatLevel.SCANS, FormatLevel.CURRENT})
+  void longRoutingKeyGoesOnlyToANodeThatCanShortenIt(int level, @TempDir Path root)
+      throws Exception {
+    try (MemoryCluster cluster =
+        new MemoryCluster(root, link -> link.pipeline().addLast(new AtLevel(level)))) {
+      List<AmqpServer> nodes = List.of(cluster.start(0, Map.of()), cluster.start(1, Map.of()));
+      try (Connection home = cluster.connect(0);
+          Connection other = cluster.connect(1)) {
+        home.createChannel().queueDeclare("q", false, false, false, null);
+        Channel reader = other.createChannel();
+        for (AmqpServer node : nodes) {
+          for (byte[] body : List.of(new byte[1], LARGE)) {
+            enqueue(
+                node,
+                new Message("", LONG_KEY, List.of(), new byte[2], body, false, 0, Message.NO_TTL));
+            Await.strictly("the message", () -> reader.messageCount("q") == 1);
+            assertEquals("k".repeat(255), reader.basicGet("q", true).getEnvelope().getRoutingKey());
+          }
+        }
+      }
+    }
+    assertEquals(level == FormatLevel.CURRENT, sent.contains(LONG_KEY));
+  }
+
+  /** Stores a message as a topic's feed does. */
+  private static void enqueue(AmqpServer node, Message message) {
+    BrokerWorker worker = node.broker().worker(node.transport().eventLoops().next());
+    var queue = requireNonNull(node.broker().definitions().queue("/", "q"));
+    worker.loop().execute(() -> worker.enqueue(List.of(queue), message, new Confirm(ok -> {})));
   }
 
   private static void publish(Channel channel) throws Exception {
@@ -127,6 +165,9 @@ class OlderNodeTest {
       ByteBuf frame = (ByteBuf) message;
       String text = frame.toString(ISO_8859_1);
       UNKNOWN_TO_BASE.stream().filter(text::contains).forEach(sent::add);
+      if (text.contains(LONG_KEY)) {
+        sent.add(LONG_KEY);
+      }
       boolean isPing = frame.getByte(TYPE_POSITION) == 0;
       if (isPing) {
         frame.setLong(TYPE_POSITION + 1, level);

@@ -10,6 +10,7 @@ import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.amqp.protocol.ShortString;
 import io.castellan.server.amqp.definition.Arguments;
+import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.server.amqp.wire.Tagged;
 import io.netty.buffer.ByteBuf;
@@ -155,6 +156,31 @@ public record Message(
     return ShortString.truncate(routingKey, ShortString.MAX_LENGTH);
   }
 
+  private boolean hasLongKey() {
+    // A character takes at most three bytes.
+    return routingKey.length() > ShortString.MAX_LENGTH / 3
+        && ShortString.length(routingKey) > ShortString.MAX_LENGTH;
+  }
+
+  /** Returns the message with a routing key that a node of a {@link FormatLevel} can deliver. */
+  public Message forLevel(int level) {
+    if (level >= FormatLevel.CLIENT_STATE || !hasLongKey()) {
+      return this;
+    }
+    return new Message(
+        exchange,
+        shortKey(),
+        otherKeys,
+        properties,
+        body,
+        persistent,
+        priority,
+        ttlMs,
+        hasDied,
+        wasDelayed,
+        null);
+  }
+
   /** Returns the {@link Origin#publishId}, or 0. */
   public long publishId() {
     return origin == null ? 0 : origin.publishId();
@@ -274,7 +300,7 @@ public record Message(
 
   /** Writes the stored form. */
   public void write(ByteBuf out) {
-    boolean longKey = origin != null && ShortString.length(routingKey) > ShortString.MAX_LENGTH;
+    boolean longKey = hasLongKey();
     out.writeByte(
         (persistent ? PERSISTENT : 0)
             | (hasDied ? HAS_DIED : 0)

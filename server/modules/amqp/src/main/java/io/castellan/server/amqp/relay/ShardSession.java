@@ -211,9 +211,13 @@ final class ShardSession {
   }
 
   private Op forLeader(Op op) {
+    int level = requireNonNull(link).level();
+    if (level < FormatLevel.CLIENT_STATE && op instanceof Op.Publish publish) {
+      return new Op.Publish(publish.queues(), publish.message().forLevel(level));
+    }
     return op instanceof Op.Settle settle
             && settle.outcome().requeues()
-            && requireNonNull(link).level() < FormatLevel.TAGGED
+            && level < FormatLevel.TAGGED
         ? new Op.Settle(settle.queue(), settle.id(), Outcome.REQUEUE)
         : op;
   }

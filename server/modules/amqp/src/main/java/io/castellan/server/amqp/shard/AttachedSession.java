@@ -101,7 +101,8 @@ final class AttachedSession implements QueueSession {
     int index = list.size();
     send(UNREAD);
     committer.read(
-        entry.location(), message -> list.set(index, delivery(to, entry, ready, message)));
+        entry.location(),
+        message -> list.set(index, delivery(to, entry, ready, message.forLevel(link.level()))));
   }
 
   private static Event delivery(long to, Entry entry, long ready, Message message) {

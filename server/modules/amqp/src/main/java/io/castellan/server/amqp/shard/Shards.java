@@ -141,6 +141,8 @@ public final class Shards implements AutoCloseable {
         () ->
             shard
                 .readBody(request)
+                .thenApply(
+                    found -> found.stream().map(each -> each.forLevel(link.level())).toList())
                 .whenComplete(
                     (message, failure) -> {
                       if (failure == null) {

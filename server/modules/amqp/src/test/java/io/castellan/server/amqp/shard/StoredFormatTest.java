@@ -126,6 +126,15 @@ class StoredFormatTest {
   }
 
   @Test
+  void olderReleasesFindAShortKeyAlsoWithoutAnOrigin() {
+    String key = "€".repeat(86);
+    ByteBuf out = Unpooled.buffer();
+    new Message("x", key, List.of(), new byte[2], new byte[1], true, 0, 5).write(out);
+    assertEquals(key, Message.read(out.duplicate()).routingKey());
+    assertEquals("€".repeat(85), Message.read(out.setByte(0, 1)).routingKey());
+  }
+
+  @Test
   void queueEnd() {
     QueueEnd end = new QueueEnd(3, "v", "q", "", null, true);
     ByteBuf out = Unpooled.buffer();
