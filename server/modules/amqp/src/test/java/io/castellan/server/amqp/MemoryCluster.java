@@ -89,7 +89,7 @@ public final class MemoryCluster implements AutoCloseable {
   }
 
   /** Lets a test add handlers to both ends of each link between two nodes. */
-  MemoryCluster(Path root, Consumer<Channel> onLink) {
+  public MemoryCluster(Path root, Consumer<Channel> onLink) {
     this.root = root;
     this.onLink = onLink;
   }

@@ -31,11 +31,16 @@ import java.util.List;
 
 /** A client that sends and expects single packets. */
 final class MqttPeer implements AutoCloseable {
-  private final Socket socket = new Socket();
+  private final Socket socket;
   private final EmbeddedChannel codec =
       new EmbeddedChannel(MqttEncoder.INSTANCE, new MqttDecoder(Integer.MAX_VALUE));
 
   MqttPeer(InetSocketAddress address) throws IOException {
+    this(new Socket(), address);
+  }
+
+  MqttPeer(Socket socket, InetSocketAddress address) throws IOException {
+    this.socket = socket;
     codec.config().setAllocator(new io.netty.buffer.UnpooledByteBufAllocator(false));
     socket.setReceiveBufferSize(64 * 1024);
     socket.setTcpNoDelay(true);
