@@ -247,7 +247,7 @@ public final class AmqpNode implements AutoCloseable {
   }
 
   /** Runs a tool as {@link #tool} does, but Castellan's in this JVM and without its script. */
-  CliToolResult command(String program, String... arguments)
+  public CliToolResult command(String program, String... arguments)
       throws IOException, InterruptedException {
     if (product == Product.RABBITMQ) {
       return tool(program, arguments);

@@ -36,6 +36,7 @@ import java.util.stream.Stream;
  * user CONFIGURE WRITE READ   Creates {U} in the vhost {V}.
  * PUT|POST|DELETE PATH JSON   Calls the management API.
  * GET PATH FIELD... -> ROW; ...   Waits until the API lists these rows.
+ * rabbitmqctl ARGUMENTS    Must succeed.
  * sleep MS                 Lets an expiry interval pass.
  * mosquitto,castellan: ... Runs a line only on these servers, or at these protocol levels.
  * </pre>
@@ -112,6 +113,8 @@ final class MqttScript {
             target.vhost().node().http(parts[0], request[0], request[1].strip());
         assertEquals(2, response.status() / 100, response::toString);
       }
+      case "rabbitmqctl" ->
+          assertEquals(0, target.vhost().node().command(parts[0], rest.split(" ", -1)).exitCode());
       case "GET" -> awaitRows(rest);
       default -> act(parts[0], rest);
     }
