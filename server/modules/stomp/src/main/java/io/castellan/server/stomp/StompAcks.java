@@ -39,9 +39,7 @@ final class StompAcks {
         case "auto" -> AUTO;
         case "client" -> CUMULATIVE;
         case "client-individual" -> INDIVIDUAL;
-        default ->
-            throw StompException.fatal(
-                "Invalid header", "'ack' must be auto, client or client-individual\n");
+        default -> throw StompException.badValue("ack", "auto, client or client-individual");
       };
     }
   }

@@ -28,7 +28,7 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
   private static final int MAX_LOGIN_FRAME_BYTES = 64 * 1024;
 
   /** Back pressure starts with the login, so the errors before it need a bound of their own. */
-  private static final int MAX_EARLY_FRAMES = 16;
+  private static final int MAX_EARLY_ERRORS = 16;
 
   private static final int MISSED_BEATS = 3;
   private static final long DISCONNECT_TIMEOUT_MS = 30_000;
@@ -44,7 +44,7 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
 
   private final StompDecoder decoder;
   private @Nullable StompSession session;
-  private int earlyFrames;
+  private int earlyErrors;
   private boolean decoding = true;
   private boolean ending;
 
@@ -78,7 +78,7 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
       }
     } catch (StompException malformed) {
       stopDecoding();
-      client.input.receive(malformed); // The frames before it still take effect.
+      client.input.receive(malformed.asFatal()); // The frames before it still take effect.
     } finally {
       bytes.release();
     }
@@ -91,7 +91,8 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
 
   /** Logs in implicitly before the first frame is read, so that it may have the full size. */
   private void onCommand(String command) {
-    if (session == null && config.implicitConnect() && !isConnect(command)) {
+    // A client whose login has failed must not go on as the default user.
+    if (session == null && earlyErrors == 0 && config.implicitConnect() && !isConnect(command)) {
       logIn(new StompFrame("CONNECT"));
     }
   }
@@ -110,19 +111,25 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
       throw malformed;
     } else if (!(input instanceof StompFrame frame)) {
       stop();
-    } else if (session == null && isConnect(frame.command())) {
-      logIn(frame);
     } else if (session == null) {
-      String detail = "You must log in using CONNECT first";
-      throw ++earlyFrames < MAX_EARLY_FRAMES
-          ? StompException.refusal("Illegal command", detail)
-          : StompException.fatal("Illegal command", detail);
+      handleEarly(frame);
     } else if (isConnect(frame.command())) {
       throw StompException.fatal("Illegal command", "You have logged in already");
     } else if (frame.command().equals("DISCONNECT")) {
       close(DISCONNECT_TIMEOUT_MS, frame.header("receipt"));
     } else if (session.isOpen()) {
       session.handle(frame);
+    }
+  }
+
+  private void handleEarly(StompFrame frame) {
+    try {
+      if (!isConnect(frame.command())) {
+        throw StompException.refusal("Illegal command", "You must log in using CONNECT first");
+      }
+      logIn(frame);
+    } catch (StompException e) {
+      throw ++earlyErrors < MAX_EARLY_ERRORS ? e : e.asFatal();
     }
   }
 

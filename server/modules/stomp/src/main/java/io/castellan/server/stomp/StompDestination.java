@@ -49,10 +49,10 @@ record StompDestination(Kind kind, String exchange, String key) {
       return new StompDestination(Kind.EXISTING_QUEUE, "", name(text, "/amq/queue", "amqqueue"));
     } else if (isUnder(text, "/exchange")) {
       return parseExchange(text.substring("/exchange".length()), topicExchange);
-    } else if (text.startsWith(REPLY_QUEUE) && frame.command().equals("SEND")) {
+    } else if (text.startsWith(REPLY_QUEUE)) {
       return new StompDestination(
           Kind.EXISTING_QUEUE, "", unescape(text.substring(REPLY_QUEUE.length())));
-    } else if (text.startsWith(REPLY_QUEUE) || text.startsWith(TEMP_QUEUE)) {
+    } else if (text.startsWith(TEMP_QUEUE)) {
       throw invalid("'" + text + "' is not a valid destination for '" + frame.command() + "'\n");
     }
     throw StompException.refusal(

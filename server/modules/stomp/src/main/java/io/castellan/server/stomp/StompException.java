@@ -31,8 +31,13 @@ final class StompException extends RuntimeException {
     return new StompException(title, detail, true);
   }
 
+  /** Refuses a header's value under RabbitMQ's title, and unlike RabbitMQ says why. */
+  static StompException badValue(String header, String expected) {
+    return refusal("Processing error", "'" + header + "' must be " + expected + "\n");
+  }
+
   static StompException of(AmqpException error) {
-    return fatal(error.code().name().toLowerCase(Locale.ROOT), error.replyText() + "\n");
+    return fatal(error.code().name().toLowerCase(Locale.ROOT), error.replyText());
   }
 
   /** Returns a name or property, unless it is too long for AMQP's clients to receive. */
@@ -41,6 +46,10 @@ final class StompException extends RuntimeException {
       throw fatal("Invalid header", what + " is longer than 255 bytes\n");
     }
     return text;
+  }
+
+  StompException asFatal() {
+    return fatal(title, detail);
   }
 
   StompFrame toFrame() {

@@ -62,11 +62,10 @@ record StompFrame(String command, Map<String, String> headers, byte[] body) {
     try {
       number = Long.parseLong(text.strip());
     } catch (NumberFormatException e) {
-      throw StompException.fatal("Invalid header", "'" + header + "' must be an integer\n");
+      throw StompException.badValue(header, "an integer");
     }
     if (number < min || number > max) {
-      throw StompException.fatal(
-          "Invalid header", "'" + header + "' must be between " + min + " and " + max + "\n");
+      throw StompException.badValue(header, "between " + min + " and " + max);
     }
     return number;
   }

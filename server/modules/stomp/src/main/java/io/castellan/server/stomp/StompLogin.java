@@ -32,7 +32,7 @@ record StompLogin(
     String version = negotiate(frame.headers().getOrDefault("accept-version", "1.0"));
     String[] beats = frame.headers().getOrDefault("heart-beat", "0,0").split(",", -1);
     if (beats.length != 2) {
-      throw StompException.fatal("Invalid header", "'heart-beat' must be two integers\n");
+      throw StompException.badValue("heart-beat", "two integers");
     }
     long clientBeatMs = periodMs(beats[0]);
     long serverBeatMs = periodMs(beats[1]);
@@ -52,7 +52,7 @@ record StompLogin(
       client.open(vhost, user, 0);
       client.registry.admitChannel(user);
     } catch (AmqpException e) {
-      throw refused(e.detail());
+      throw refused(e.detail()).asFatal();
     }
     return new StompLogin(
         version,
@@ -79,7 +79,7 @@ record StompLogin(
         .max(Comparator.naturalOrder())
         .orElseThrow(
             () ->
-                StompException.fatal(
+                StompException.refusal(
                     "Version mismatch",
                     "Supported versions are " + String.join(",", VERSIONS) + "\n"));
   }
@@ -121,6 +121,6 @@ record StompLogin(
   }
 
   private static StompException refused(String detail) {
-    return StompException.fatal("Bad CONNECT", detail);
+    return StompException.refusal("Bad CONNECT", detail);
   }
 }

@@ -13,6 +13,7 @@ import io.castellan.server.amqp.frontend.ClientChannel;
 import io.castellan.server.amqp.message.Message;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -118,7 +119,8 @@ final class StompMessages {
         .with("content-type", properties.contentType())
         .with("content-encoding", properties.contentEncoding())
         .with(
-            "persistent", properties.deliveryMode() == null ? null : properties.deliveryMode() == 2)
+            "persistent",
+            Objects.equals(properties.deliveryMode(), 2) ? "true" : properties.deliveryMode())
         .with("priority", properties.priority())
         .with("correlation-id", properties.correlationId())
         .with("reply-to", replyTo == null ? null : StompDestination.formatReply(replyTo))

@@ -156,14 +156,20 @@ final class StompQueues {
 
   private CompletableFuture<Queue> declare(
       String name, StompDestination destination, StompFrame frame) {
-    String type = frame.header("x-queue-type");
-    boolean replicated = "quorum".equals(type) || "stream".equals(type);
+    Kind kind = destination.kind();
+    boolean durable = kind == Kind.QUEUE;
+    for (String header : frame.headers().keySet()) {
+      // On RabbitMQ these are synonyms, also in a SEND, and the later one counts.
+      if (header.equals("durable") || header.equals("persistent")) {
+        durable = frame.flag(header, durable);
+      }
+    }
     Topology.Declaration declaration =
         new Topology.Declaration(
             name,
-            replicated || destination.kind() == Kind.QUEUE || isDurable(frame),
-            !replicated && frame.flag("exclusive", destination.kind() == Kind.EXCHANGE),
-            frame.flag("auto-delete", destination.needsBinding()),
+            durable,
+            frame.flag("exclusive", kind == Kind.QUEUE ? !durable : kind == Kind.EXCHANGE),
+            frame.flag("auto-delete", kind != Kind.QUEUE || !durable),
             arguments(frame));
     return topology
         .declareQueue(access, declaration, client.exclusives)

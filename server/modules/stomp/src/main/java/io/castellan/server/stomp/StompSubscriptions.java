@@ -57,7 +57,12 @@ final class StompSubscriptions {
                 prefetch,
                 arguments(frame)));
     if (destination.needsBinding() || !destination.key().equals(DirectReplies.QUEUE)) {
-      return session.queues.subscribe(destination, frame, consumer::consume);
+      try {
+        return session.queues.subscribe(destination, frame, consumer::consume);
+      } catch (StompException badHeader) {
+        remove(consumer);
+        throw badHeader;
+      }
     } else if (requester != null || !consumer.request.isAuto()) {
       throw new AmqpException(
           ReplyCode.PRECONDITION_FAILED,
@@ -102,14 +107,15 @@ final class StompSubscriptions {
         || !session.isOpen()) {
       return completedFuture(Optional.ofNullable(replyTo));
     }
-    StompConsumer known = byTag.get(replyTo);
+    String tag = "T_" + replyTo;
+    StompConsumer known = byTag.get(tag);
     if (known != null) {
       return completedFuture(Optional.of(known.address()));
     }
     StompConsumer consumer =
         add(
             new StompConsumer.Request(
-                replyTo, replyTo, null, StompAcks.Mode.AUTO, 0, FieldTable.EMPTY));
+                tag, replyTo, null, StompAcks.Mode.AUTO, 0, FieldTable.EMPTY));
     return session
         .queues
         .declareTemporary()
@@ -187,7 +193,8 @@ final class StompSubscriptions {
     String destination = frame.header("destination");
     if (id == null && destination == null) {
       throw StompException.refusal(
-          "Missing id", frame.command() + " must include a 'destination' or 'id' header");
+          "Missing destination or id",
+          frame.command() + " must include a 'destination' or 'id' header");
     } else if (id != null && id.startsWith(StompDestination.TEMP_QUEUE)) {
       throw StompException.refusal(
           "Invalid id",
@@ -224,7 +231,8 @@ final class StompSubscriptions {
 
   private static FieldValue streamOffset(String text) {
     if (!text.startsWith("offset=") && !text.startsWith("timestamp=")) {
-      return FieldValue.of(text);
+      // RabbitMQ ignores any other value.
+      return FieldValue.of(text.equals("first") || text.equals("last") ? text : "next");
     }
     long number =
         StompFrame.parseNumber(

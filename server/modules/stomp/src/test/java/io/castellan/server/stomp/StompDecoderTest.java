@@ -102,9 +102,7 @@ class StompDecoderTest {
             "SEND\n" + "a:b\n".repeat(LIMIT / 16),
             "SEND\n\n" + "x".repeat(LIMIT))) {
       decoder.reset();
-      assertTrue(
-          assertThrows(StompException.class, () -> feed(bad), ShortString.truncate(bad, 40))
-              .isFatal);
+      assertThrows(StompException.class, () -> feed(bad), ShortString.truncate(bad, 40));
     }
   }
 }

@@ -14,6 +14,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.castellan.server.amqp.AmqpServer;
 import io.castellan.server.amqp.MemoryCluster;
+import io.castellan.server.amqp.broker.Alarms;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.frontend.ClientKind;
@@ -28,7 +29,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -156,7 +156,6 @@ class StompFaultsTest {
             name + ":x",
             "type:" + name,
             "reply-to:" + name,
-            "priority:256",
             "destination:/topic/" + name,
             "x-dead-letter-exchange:" + name)) {
       connect().send("SEND " + header + " destination:poison").expectFatal("Invalid header");
@@ -172,6 +171,60 @@ class StompFaultsTest {
         .expectFatal("precondition_failed");
     connect().call("SEND destination:poison a:" + "x".repeat(120_000), "fits");
     assertEquals("fits", new String(channel.basicGet("poison", true).getBody(), UTF_8));
+  }
+
+  @Test
+  void badValueRefusesOnlyItsFrame() throws Exception {
+    RawStompClient client = connect();
+    for (String header : List.of("ack", "prefetch-count", "x-priority", "x-max-length")) {
+      client.send("SUBSCRIBE destination:/topic/values id:1 receipt:1 " + header + ":x");
+      assertTrue(text(client.expect("ERROR")).startsWith("'" + header + "' must be"));
+    }
+    client.send("SEND destination:/topic/values priority:256").expect("ERROR");
+    client.call("SUBSCRIBE destination:/topic/values id:1");
+    client.send("SEND content-length:x").expectFatal("Processing error");
+  }
+
+  @Test
+  void alarmHoldsBackPublishersButNotSubscribers() throws Exception {
+    Alarms alarms = server.broker().alarms();
+    long limit = alarms.diskLimit();
+    RawStompClient publisher = connect();
+    RawStompClient subscriber = connect();
+    publisher.call("SEND destination:alarm", "before");
+    alarms.setDiskLimit(Long.MAX_VALUE);
+    try {
+      Await.strictly(() -> isBlocking());
+      publisher.write(frame("SEND destination:alarm receipt:1", "during"));
+      Await.strictly(
+          () ->
+              server.connections().describe().get().stream()
+                  .anyMatch(info -> info.state().equals("blocked")));
+      StompFrame message =
+          subscriber.send("SUBSCRIBE destination:alarm ack:client").expect("MESSAGE");
+      subscriber.call("ACK id:" + message.header("ack"));
+    } finally {
+      alarms.setDiskLimit(limit);
+      Await.strictly(() -> !isBlocking());
+    }
+    publisher.expect("RECEIPT");
+    assertEquals("during", text(subscriber.expect("MESSAGE")));
+  }
+
+  private static boolean isBlocking() throws Exception {
+    server.broker().checkAlarms().get();
+    return server.broker().blockedReason() != null;
+  }
+
+  @Test
+  void silentClientIsDroppedAndAnOperatorCanCloseAnother() throws Exception {
+    RawStompClient other = connect();
+    RawStompClient silent = open();
+    silent.send("CONNECT heart-beat:1000,0").expect("CONNECTED");
+    cluster.skip(3000);
+    assertNull(silent.read());
+    server.connections().close(info -> info.protocol().equals("STOMP 1.2"), "bye").get();
+    assertEquals("CONNECTION_FORCED - bye", other.expectFatal("connection_forced"));
   }
 
   @Test
@@ -381,12 +434,12 @@ class StompFaultsTest {
     return choices[random.nextInt(choices.length)];
   }
 
-  /** Returns the titles of the errors. */
+  /** Returns the bodies of the remaining frames. */
   private static List<String> readToEnd(RawStompClient client) throws IOException {
-    List<String> errors = new ArrayList<>();
+    List<String> bodies = new ArrayList<>();
     for (StompFrame frame = client.read(); frame != null; frame = client.read()) {
-      Optional.ofNullable(frame.header("message")).ifPresent(errors::add);
+      bodies.add(text(frame));
     }
-    return errors;
+    return bodies;
   }
 }
