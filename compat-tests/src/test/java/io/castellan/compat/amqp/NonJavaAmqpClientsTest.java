@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Runs pika, Celery, amqplib and amqp-tools, where they are installed. */
+/** Runs pika, Celery, amqplib, amqp-tools, stomp.py and stompjs, where they are installed. */
 class NonJavaAmqpClientsTest {
   @OnBothServers
   void pika(Vhost vhost) throws Exception {
@@ -29,6 +29,22 @@ class NonJavaAmqpClientsTest {
     String library = ExternalProgramRunner.nodeLibrary("amqplib");
     ThirdParty.require(!library.isEmpty(), "amqplib for Node.js is not installed (npm -g)");
     assertPasses(vhost, "node", script("amqplib_scenarios.js"), library, vhost.uri());
+  }
+
+  @OnBothServers
+  void stompPy(Vhost vhost) throws Exception {
+    String port = Integer.toString(vhost.node().port(ProtocolPlugin.STOMP));
+    assertPasses(vhost, python("stomp"), script("stomp_scenarios.py"), port, vhost.name());
+  }
+
+  @OnBothServers
+  void stompjs(Vhost vhost) throws Exception {
+    String library = ExternalProgramRunner.nodeLibrary("@stomp/stompjs");
+    String ws = ExternalProgramRunner.nodeLibrary("ws");
+    ThirdParty.require(
+        !library.isEmpty() && !ws.isEmpty(), "@stomp/stompjs or ws is not installed (npm -g)");
+    String url = "ws://127.0.0.1:" + vhost.node().port(ProtocolPlugin.WEB_STOMP) + "/ws";
+    assertPasses(vhost, "node", script("stompjs_scenarios.js"), library, ws, url, vhost.name());
   }
 
   @OnBothServers
