@@ -91,7 +91,7 @@ class StompScenariosTest {
         new AMQP.BasicProperties.Builder().deliveryMode(1).headers(headers).build(),
         new byte[0]);
     stomp.play(
-        "a< MESSAGE destination:/queue/GENERATED flag:true int:1 long:2 message-id:T_/temp-queue/t@@S@@1 persistent:1 redelivered:false subscription:/temp-queue/t");
+        "a< MESSAGE destination:/queue/GENERATED int:1 long:2 message-id:T_/temp-queue/t@@S@@1 persistent:1 redelivered:false subscription:/temp-queue/t");
   }
 
   @OnBothServers
@@ -142,7 +142,7 @@ class StompScenariosTest {
 
   @OnBothServers
   void permissionsHold(Vhost vhost) throws Exception {
-    String user = vhost.addUser("", "^own", "^own|amq.topic", "amq.topic");
+    String user = vhost.addUser("", "^own", "^own|amq.topic", "^own[12]|amq.topic");
     vhost
         .node()
         .put(
@@ -150,14 +150,20 @@ class StompScenariosTest {
             "{'exchange':'amq.topic','write':'^public','read':'^public'}");
     Map<String, String> refusals =
         Map.of(
-            "SEND destination:q", "configure access to queue 'q'",
-            "SEND destination:own", "write access to exchange 'amq.default'",
-            "SUBSCRIBE destination:own", "read access to queue 'own'",
+            "SEND destination:q",
+            "configure access to queue 'q'",
+            "SEND destination:own",
+            "write access to exchange 'amq.default'",
+            "SUBSCRIBE destination:own",
+            "read access to queue 'own'",
+            "SUBSCRIBE destination:/topic/t x-queue-name:own3",
+            "read access to queue 'own3'",
             "SUBSCRIBE destination:/exchange/amq.fanout x-queue-name:own1",
-                "read access to exchange 'amq.fanout'",
-            "SEND destination:/topic/t", "write access to topic 't' in exchange 'amq.topic'",
+            "read access to exchange 'amq.fanout'",
+            "SEND destination:/topic/t",
+            "write access to topic 't' in exchange 'amq.topic'",
             "SUBSCRIBE destination:/topic/t x-queue-name:own2",
-                "read access to topic 't' in exchange 'amq.topic'");
+            "read access to topic 't' in exchange 'amq.topic'");
     for (Map.Entry<String, String> refusal : refusals.entrySet()) {
       stomp.play(
           """

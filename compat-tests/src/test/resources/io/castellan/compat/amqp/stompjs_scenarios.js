@@ -67,7 +67,7 @@ scenario("a request with a temporary queue", {}, async (client) => {
 scenario("a receipt, and an error before the close", {}, async (client) => {
   client.publish({ destination: "/queue/q", headers: { receipt: "r" } });
   await new Promise((resolve) => client.watchForReceipt("r", resolve));
-  client.publish({ destination: "/exchange/none" });
+  client.subscribe("/amq/queue/none", assert.fail);
   const [error] = await Promise.all([event(client, "onStompError"), event(client, "onWebSocketClose")]);
   assert.equal(error.headers.message, "not_found");
 });

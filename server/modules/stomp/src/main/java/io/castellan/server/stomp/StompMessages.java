@@ -134,8 +134,7 @@ final class StompMessages {
         .entries()
         .forEach(
             (name, value) -> {
-              boolean isText =
-                  value.asString() != null || value.asLong() != null || value.asBoolean() != null;
+              boolean isText = value.asString() != null || value.asLong() != null;
               if (isText && !name.isEmpty() && !RESERVED.contains(name)) {
                 frame.with(name, value.value());
               }

@@ -105,19 +105,21 @@ final class StompQueues {
     }
     String name = subscriptionName(destination, frame);
     boolean isNew = access.definitions().queue(access.vhost(), name) == null;
+    Binding binding =
+        new Binding(
+            access.vhost(),
+            destination.exchange(),
+            name,
+            true,
+            destination.key(),
+            FieldTable.EMPTY);
     return declare(name, destination, frame)
         .thenCompose(
             queue ->
-                completedFuture(
-                        new Binding(
-                            access.vhost(),
-                            destination.exchange(),
-                            name,
-                            true,
-                            destination.key(),
-                            FieldTable.EMPTY))
-                    .thenCompose(binding -> topology.bind(access, binding, true, client.exclusives))
-                    .thenCompose(bound -> consume.apply(readable(name)))
+                completedFuture(name)
+                    .thenApply(this::readable)
+                    .thenCompose(checked -> topology.bind(access, binding, true, client.exclusives))
+                    .thenCompose(bound -> consume.apply(queue))
                     .exceptionallyCompose(
                         failure ->
                             isNew && queue.type() == QueueType.CLASSIC
