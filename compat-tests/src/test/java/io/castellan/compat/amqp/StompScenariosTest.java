@@ -156,13 +156,13 @@ class StompScenariosTest {
             "write access to exchange 'amq.default'",
             "SUBSCRIBE destination:own",
             "read access to queue 'own'",
-            "SUBSCRIBE destination:/topic/t x-queue-name:own3",
+            "SUBSCRIBE destination:/topic/public x-queue-name:own3",
             "read access to queue 'own3'",
             "SUBSCRIBE destination:/exchange/amq.fanout x-queue-name:own1",
             "read access to exchange 'amq.fanout'",
             "SEND destination:/topic/t",
             "write access to topic 't' in exchange 'amq.topic'",
-            "SUBSCRIBE destination:/topic/t x-queue-name:own2",
+            "SUBSCRIBE destination:/exchange/amq.topic/t x-queue-name:own2",
             "read access to topic 't' in exchange 'amq.topic'");
     for (Map.Entry<String, String> refusal : refusals.entrySet()) {
       stomp.play(
@@ -181,8 +181,13 @@ class StompScenariosTest {
         """
         x> CONNECT login:%s passcode:%s
         x< ERROR message:Bad CONNECT | Virtual host '/' access denied
+        x> CONNECT host:V login:%s passcode:%s
+        %s
+        x> SUBSCRIBE destination:/topic/t
+        x< ERROR message:access_refused | read access to topic 't' in exchange 'amq.topic' in vhost 'V' refused for user 'V-user0'
+        x< closed
         """
-            .formatted(user, Vhost.PASSWORD));
+            .formatted(user, Vhost.PASSWORD, user, Vhost.PASSWORD, CONNECTED));
   }
 
   @OnBothServers

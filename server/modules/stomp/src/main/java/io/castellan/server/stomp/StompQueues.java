@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ShortString;
@@ -12,6 +13,7 @@ import io.castellan.server.amqp.broker.Topology;
 import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.broker.VhostAccess.Right;
 import io.castellan.server.amqp.definition.Definition.Binding;
+import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.frontend.ClientChannel;
@@ -103,6 +105,7 @@ final class StompQueues {
       return declareTarget(destination, frame)
           .thenCompose(unused -> consume.apply(readable(destination.key())));
     }
+    checkTopic(destination);
     String name = subscriptionName(destination, frame);
     boolean isNew = access.definitions().queue(access.vhost(), name) == null;
     Binding binding =
@@ -125,6 +128,18 @@ final class StompQueues {
                             isNew && queue.type() == QueueType.CLASSIC
                                 ? discard(name, failure)
                                 : failedFuture(failure)));
+  }
+
+  /** RabbitMQ checks a {@code /topic} before it declares, and leaves the code out of the text. */
+  private void checkTopic(StompDestination destination) {
+    Exchange exchange = access.definitions().exchange(access.vhost(), destination.exchange());
+    if (destination.kind() == Kind.TOPIC && exchange != null) {
+      try {
+        access.checkTopic(Right.READ, exchange, destination.key());
+      } catch (AmqpException refusal) {
+        throw StompException.fatal("access_refused", refusal.detail());
+      }
+    }
   }
 
   /** Deletes the queue of a refused subscription. Without a consumer it would never auto-delete. */
