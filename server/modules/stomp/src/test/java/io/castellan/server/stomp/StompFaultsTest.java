@@ -125,12 +125,13 @@ class StompFaultsTest {
 
   @Test
   void bodyOfAnHttpRequestIsNotRun() throws Exception {
-    open()
-        .write(
-            "POST / HTTP/1.1\r\nHost:x\r\n\r\n\0"
-                + frame("CONNECT", "")
-                + frame("SEND destination:forged", ""))
-        .expectFatal("Malformed frame");
+    String request =
+        " / HTTP/1.1\r\nHost:x\r\n\r\n\0"
+            + frame("CONNECT", "")
+            + frame("SEND destination:forged", "");
+    // The listener knows the usual methods, and the decoder refuses the others.
+    assertNull(open().write("POST" + request).read());
+    open().write("PATCH" + request).expectFatal("Malformed frame");
     assertNull(server.broker().definitions().queue("/", "forged"));
   }
 

@@ -91,7 +91,7 @@ class StompSettingsTest {
       assertEquals(
           "Illegal command", client.send("SEND destination:q").expect("ERROR").header("message"));
       browser
-          .write("POST / HTTP/1.1\r\n\r\n\0" + frame("SEND destination:q", ""))
+          .write("PATCH / HTTP/1.1\r\n\r\n\0" + frame("SEND destination:q", ""))
           .expectFatal("Malformed frame");
     }
   }
