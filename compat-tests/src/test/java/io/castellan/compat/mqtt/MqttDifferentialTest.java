@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.amqp.Product;
 import io.castellan.compat.amqp.Vhost;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,7 +34,7 @@ class MqttDifferentialTest {
   private int deliveries;
 
   static IntStream seeds() {
-    return IntStream.range(0, Seeds.count(3));
+    return IntStream.range(0, Seeds.count(CompatibilityMatrix.isFull() ? 20 : 1));
   }
 
   @ParameterizedTest(name = "seed {0}")

@@ -110,7 +110,7 @@ class MqttScenariosTest {
         String originals =
             CompatibilityMatrix.isFull() && heading.length > 2 ? heading[2] + " " : "";
         for (String server : (originals + Product.CASTELLAN).split(" ", -1)) {
-          for (String level : heading[1].split(" ", -1)) {
+          for (String level : levels(heading[1], lines.subList(1, lines.size()))) {
             String name = "%s, %s, level %s: %s".formatted(server, file, level, heading[0]);
             if (CHOSEN.matcher(name).find()) {
               tests.add(
@@ -128,6 +128,13 @@ class MqttScenariosTest {
       }
     }
     return tests;
+  }
+
+  /** CI plays only the highest level of a scenario whose steps are the same at all of them. */
+  private static List<String> levels(String listed, List<String> steps) {
+    List<String> all = List.of(listed.split(" ", -1));
+    boolean differ = steps.stream().anyMatch(step -> step.matches("\\d:.*|.*\\|\\d.*"));
+    return differ || CompatibilityMatrix.isFull() ? all : all.subList(all.size() - 1, all.size());
   }
 
   private void play(Nodes nodes, String server, int level, List<String> steps) throws Exception {
