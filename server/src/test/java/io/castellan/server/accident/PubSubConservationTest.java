@@ -19,6 +19,7 @@ import io.castellan.testing.pubsub.BlockingMqtt.PacketType;
 import io.castellan.testing.pubsub.PubSubLaw;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -85,9 +86,8 @@ class PubSubConservationTest {
       }
       cleanUp.<AutoCloseable>add(threads::shutdownNow);
       Await.eventually(queues::checkInSync);
-      List<Long> idle = budget();
 
-      finish(startHistories(), idle);
+      finish(startHistories());
 
       faulty = true;
       List<Future<?>> histories = startHistories();
@@ -99,7 +99,7 @@ class PubSubConservationTest {
       } finally {
         faulty = false;
       }
-      finish(histories, idle);
+      finish(histories);
       assertEquals(List.of(), site.log.linesWith("unexpected error"));
     }
   }
@@ -130,9 +130,12 @@ class PubSubConservationTest {
     return histories;
   }
 
-  private void finish(List<Future<?>> histories, List<Long> idleBudget) {
+  private void finish(List<Future<?>> histories) {
     assertAll(histories.stream().map(history -> history::get));
+    // Sooner than the server's own timeouts, which would hide a leak.
     Await.eventually(
+        "an idle cluster",
+        Duration.ofSeconds(30),
         () -> {
           for (Machine node : nodes) {
             Definitions definitions = amqp(node).definitions();
@@ -145,8 +148,10 @@ class PubSubConservationTest {
                     .flatMap(kind -> definitions.all(kind).map(Definition::key))
                     .toList(),
                 "Left over on " + node);
+            for (StateKind kind : List.of(StateKind.SESSIONS, StateKind.CLIENT_STATE)) {
+              assertEquals(0, amqp(node).budget().used(kind), kind + " on " + node);
+            }
           }
-          assertEquals(idleBudget, budget(), "The budget of sessions and of queues");
         });
   }
 
@@ -202,12 +207,6 @@ class PubSubConservationTest {
         .filter(node -> amqp(node).cluster().brokerId() == leader)
         .findAny()
         .orElseThrow();
-  }
-
-  private List<Long> budget() {
-    return Stream.of(StateKind.SESSIONS, StateKind.QUEUES)
-        .flatMap(kind -> nodes.stream().map(node -> amqp(node).budget().used(kind)))
-        .toList();
   }
 
   private static AmqpBroker amqp(Machine node) {
