@@ -9,10 +9,9 @@ import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -44,7 +43,8 @@ final class StompAcks {
     }
   }
 
-  private record Entry(QueueClient.Receipt receipt, long sinceMs, long timeoutMs) {}
+  /** A delivery, whose ACK also settles its tag's earlier ones from the number {@code from} on. */
+  private record Entry(QueueClient.Receipt receipt, long from, long sinceMs, long timeoutMs) {}
 
   private final StompConnection connection;
   private final ClientChannel channel;
@@ -67,16 +67,26 @@ final class StompAcks {
     return tag + SEPARATOR + login.session() + SEPARATOR + lastNumber;
   }
 
-  /** Keeps the delivery that was numbered last. */
-  void add(String tag, QueueClient.Receipt receipt, long timeoutMs) {
+  long nextNumber() {
+    return lastNumber + 1;
+  }
+
+  /**
+   * Keeps the delivery that was numbered last.
+   *
+   * @param firstNumber lower numbers belong to earlier subscriptions, which may have had the same
+   *     tag
+   */
+  void add(String tag, Mode mode, long firstNumber, QueueClient.Receipt receipt, long timeoutMs) {
+    long from = mode == Mode.CUMULATIVE ? firstNumber : lastNumber;
     unacked
         .computeIfAbsent(tag, unused -> new TreeMap<>())
-        .put(lastNumber, new Entry(receipt, channel.client.nowMs(), timeoutMs));
+        .put(lastNumber, new Entry(receipt, from, channel.client.nowMs(), timeoutMs));
     channel.client.input.keep(ENTRY_BYTES + tag.length(), false);
   }
 
   /** Checks an ACK or NACK, and returns its effect. */
-  Consumer<Confirm> parse(StompFrame frame, Function<String, Optional<Mode>> modeOfTag) {
+  Consumer<Confirm> parse(StompFrame frame, Predicate<String> isSubscribed) {
     String header = login.version().equals("1.2") ? "id" : "message-id";
     String id = frame.header(header);
     if (id == null) {
@@ -92,14 +102,10 @@ final class StompAcks {
     }
     String tag = parts.group(1);
     long number = Long.parseLong(parts.group(2));
-    Mode mode =
-        modeOfTag
-            .apply(tag)
-            .orElseThrow(
-                () ->
-                    StompException.refusal(
-                        "Subscription not found",
-                        "Message with id \"" + id + "\" has no subscription"));
+    if (!isSubscribed.test(tag)) {
+      throw StompException.refusal(
+          "Subscription not found", "Message with id \"" + id + "\" has no subscription");
+    }
     // After a reconnect, the same tag and number stand for another message.
     boolean isOwn = id.startsWith(login.session(), tag.length() + SEPARATOR.length());
     Outcome rejection =
@@ -110,8 +116,7 @@ final class StompAcks {
       if (!isOwn || entries == null || !entries.containsKey(number)) {
         throw new AmqpException(ReplyCode.PRECONDITION_FAILED, "unknown delivery tag " + number);
       }
-      settle(
-          tag, entries.subMap(mode == Mode.CUMULATIVE ? 0 : number, number + 1), outcome, stored);
+      settle(tag, entries.subMap(entries.get(number).from, number + 1), outcome, stored);
       if (entries.isEmpty()) {
         unacked.remove(tag);
       }

@@ -17,6 +17,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,9 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
   private int earlyErrors;
   private boolean decoding = true;
   private boolean ending;
+
+  /** When the frames that have outlived the socket last made progress. */
+  private long progressMs;
 
   /** Whether the last frame has been sent. */
   private boolean silent;
@@ -107,6 +111,7 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   private void dispatch(Object input) {
+    noteProgress();
     if (input instanceof StompException malformed) {
       throw malformed;
     } else if (!(input instanceof StompFrame frame)) {
@@ -227,6 +232,26 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
   public void onClosed() {
     end();
     backlog.receive(END);
+    onRoom(); // No alarm holds back a COMMIT any longer.
+    watchBacklog();
+  }
+
+  private void noteProgress() {
+    if (ending) {
+      progressMs = client.nowMs();
+    }
+  }
+
+  /** A closed socket has no ticks, and a frame that is stuck must not keep deliveries unacked. */
+  private void watchBacklog() {
+    if (session == null || !session.isOpen()) {
+      return;
+    }
+    if (client.nowMs() - progressMs > DISCONNECT_TIMEOUT_MS) {
+      abort("it has gone, and its last frames still wait for a queue");
+    } else {
+      client.worker.loop().schedule(this::watchBacklog, 500, TimeUnit.MILLISECONDS);
+    }
   }
 
   @Override
@@ -245,7 +270,22 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   @Override
+  public void onBlocked(@Nullable String reason) {
+    if (reason == null) {
+      client.worker.loop().execute(this::onRoom);
+    }
+  }
+
+  @Override
   public void onRoom() {
+    noteProgress();
+    try {
+      if (session != null) {
+        session.transactions.resume();
+      }
+    } catch (RuntimeException e) {
+      onFailure(e);
+    }
     backlog.drain();
   }
 
@@ -256,8 +296,8 @@ final class StompConnection extends ChannelInboundHandlerAdapter implements Clie
 
   @Override
   public boolean tick(long nowMs) {
-    if (!client.output.isWritable()) {
-      backlog.extendWait(nowMs); // A SUBSCRIBE may be waiting for the client.
+    if (!client.output.isWritable() || (session != null && session.transactions.isCommitting())) {
+      backlog.extendWait(nowMs); // A SUBSCRIBE may wait for the client, and a COMMIT for memory.
     }
     backlog.tick(nowMs);
     return session != null && session.acks.checkTimeouts(nowMs);

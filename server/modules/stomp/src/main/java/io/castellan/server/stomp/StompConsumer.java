@@ -64,6 +64,7 @@ final class StompConsumer implements QueueClient.Receiver {
   private final StompSession session;
   private final ClientSocket client;
   private final ClientChannel channel;
+  private final long firstNumber;
   private final Consumer<StompConsumer> onQueueDeleted;
 
   /** What has arrived after the socket closed. Released before the cancel, it would come back. */
@@ -81,6 +82,7 @@ final class StompConsumer implements QueueClient.Receiver {
     this.onQueueDeleted = onQueueDeleted;
     client = session.client;
     channel = session.channel;
+    firstNumber = session.acks.nextNumber();
   }
 
   /** Starts even if it is cancelled already, because only that ends an auto-delete queue. */
@@ -163,7 +165,7 @@ final class StompConsumer implements QueueClient.Receiver {
     if (request.isAuto()) {
       delivery.receipt().settle(Outcome.ACK, channel.work);
     } else {
-      session.acks.add(request.tag, delivery.receipt(), timeoutMs);
+      session.acks.add(request.tag, request.mode, firstNumber, delivery.receipt(), timeoutMs);
     }
     channel.resume(requireNonNull(subscription));
   }

@@ -25,9 +25,9 @@ final class StompSession {
   final ClientChannel channel;
   final StompQueues queues;
   final StompAcks acks;
+  final StompTransactions transactions;
 
   private final StompReceipts receipts;
-  private final StompTransactions transactions;
   private final StompSubscriptions subscriptions;
   private boolean open = true;
 
@@ -62,8 +62,8 @@ final class StompSession {
               unused -> after(subscriptions.subscribe(frame), done -> receipts.send(receipt)));
       case "UNSUBSCRIBE" -> after(subscriptions.unsubscribe(frame), done -> receipts.send(receipt));
       case "ACK", "NACK" -> {
-        Consumer<Confirm> settlement = acks.parse(frame, subscriptions::ackMode);
-        if (transactions.defer(frame, settlement)) {
+        Consumer<Confirm> settlement = acks.parse(frame, subscriptions::contains);
+        if (transactions.defer(frame, () -> {}, settlement)) {
           receipts.send(receipt);
         } else {
           receipts.sendAfter(receipt, settlement);
@@ -73,15 +73,9 @@ final class StompSession {
         transactions.begin(frame);
         receipts.send(receipt);
       }
-      case "COMMIT" -> {
-        List<Consumer<Confirm>> effects = transactions.end(frame);
-        receipts.sendAfter(
-            receipt,
-            all ->
-                effects.stream().takeWhile(effect -> open).forEach(effect -> effect.accept(all)));
-      }
+      case "COMMIT" -> after(transactions.commit(frame, receipts), applied -> {});
       case "ABORT" -> {
-        transactions.end(frame);
+        transactions.abort(frame);
         receipts.send(receipt);
       }
       default ->
@@ -119,7 +113,8 @@ final class StompSession {
           Message message =
               StompMessages.fromFrame(frame, destination, replyTo.orElse(null), channel);
           String receipt = frame.header("receipt");
-          if (!transactions.defer(frame, commit -> publish(message, receipt, commit))) {
+          Runnable check = () -> channel.target(message.exchange(), message.routingKey());
+          if (!transactions.defer(frame, check, commit -> publish(message, receipt, commit))) {
             publish(message, receipt, null);
           }
         });

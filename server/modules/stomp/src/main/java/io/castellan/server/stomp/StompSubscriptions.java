@@ -123,8 +123,8 @@ final class StompSubscriptions {
         .thenApply(unused -> Optional.of(consumer.address()));
   }
 
-  Optional<StompAcks.Mode> ackMode(String tag) {
-    return Optional.ofNullable(byTag.get(tag)).map(consumer -> consumer.request.mode());
+  boolean contains(String tag) {
+    return byTag.containsKey(tag);
   }
 
   void cancelAll() {

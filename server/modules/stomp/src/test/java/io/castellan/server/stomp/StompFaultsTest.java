@@ -2,7 +2,9 @@ package io.castellan.server.stomp;
 
 import static io.castellan.server.stomp.RawStompClient.frame;
 import static io.castellan.server.stomp.RawStompClient.text;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -14,9 +16,11 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.castellan.server.amqp.AmqpServer;
 import io.castellan.server.amqp.MemoryCluster;
+import io.castellan.server.amqp.MemoryLog;
 import io.castellan.server.amqp.broker.Alarms;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.frontend.ClientKind;
 import io.castellan.server.amqp.frontend.Connections;
 import io.castellan.server.heap.StateBudget;
@@ -24,19 +28,26 @@ import io.castellan.server.heap.StateKind;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.testing.Await;
 import io.castellan.testing.Seeds;
+import java.io.DataOutputStream;
 import java.io.IOException;
+import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Scanner;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients that misbehave or vanish. The scenarios in compat-tests cover what RabbitMQ defines. */
 class StompFaultsTest {
@@ -55,7 +66,13 @@ class StompFaultsTest {
             0,
             Map.of(
                 "RABBITMQ_ENABLED_PLUGINS",
-                Plugins.STOMP,
+                Plugins.STOMP + "," + Plugins.WEB_STOMP,
+                "web_stomp.tcp.ip",
+                "127.0.0.1",
+                "web_stomp.tcp.port",
+                "0",
+                "loopback_users.guest",
+                "false",
                 "stomp.listeners.tcp.default",
                 "127.0.0.1:0",
                 "heartbeat",
@@ -187,29 +204,163 @@ class StompFaultsTest {
   }
 
   @Test
-  void alarmHoldsBackPublishersButNotSubscribers() throws Exception {
-    Alarms alarms = server.broker().alarms();
-    long limit = alarms.diskLimit();
+  void alarmHoldsBackPublishersButNotSubscribers() throws Throwable {
     RawStompClient publisher = connect();
     RawStompClient subscriber = connect();
     publisher.call("SEND destination:alarm", "before");
+    duringAlarm(
+        () -> publisher.write(frame("SEND destination:alarm receipt:1", "during")),
+        () -> {
+          StompFrame message =
+              subscriber.send("SUBSCRIBE destination:alarm ack:client").expect("MESSAGE");
+          subscriber.call("ACK id:" + message.header("ack"));
+        });
+    publisher.expect("RECEIPT");
+    assertEquals("during", text(subscriber.expect("MESSAGE")));
+  }
+
+  /** Makes a client run into an alarm, and checks the node while that client is blocked. */
+  private static void duringAlarm(Executable publish, Executable check) throws Throwable {
+    Alarms alarms = server.broker().alarms();
+    long limit = alarms.diskLimit();
     alarms.setDiskLimit(Long.MAX_VALUE);
     try {
       Await.strictly(() -> isBlocking());
-      publisher.write(frame("SEND destination:alarm receipt:1", "during"));
+      publish.execute();
       Await.strictly(
           () ->
               server.connections().describe().get().stream()
                   .anyMatch(info -> info.state().equals("blocked")));
-      StompFrame message =
-          subscriber.send("SUBSCRIBE destination:alarm ack:client").expect("MESSAGE");
-      subscriber.call("ACK id:" + message.header("ack"));
+      check.execute();
     } finally {
       alarms.setDiskLimit(limit);
       Await.strictly(() -> !isBlocking());
     }
-    publisher.expect("RECEIPT");
-    assertEquals("during", text(subscriber.expect("MESSAGE")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void largeCommitIsSubjectToBackPressure(boolean closes) throws Throwable {
+    String queue = "large-commit-" + closes;
+    RawStompClient client = connect().send("BEGIN transaction:t");
+    client.write(frame("SEND transaction:t destination:" + queue, "x".repeat(10_000)).repeat(400));
+    client.call("BEGIN transaction:other");
+    duringAlarm(
+        () -> client.send("COMMIT transaction:t receipt:1"),
+        () -> {
+          assertTrue(channel.messageCount(queue) < 200);
+          if (closes) {
+            client.close();
+          }
+        });
+    if (closes) {
+      awaitReady(queue, 400);
+    } else {
+      client.expect("RECEIPT");
+      assertEquals(400, channel.messageCount(queue));
+    }
+  }
+
+  @Test
+  void commitWithAForbiddenExchangePublishesNothing() throws Exception {
+    channel.exchangeDeclare("internal", "fanout", false, false, true, null);
+    connect()
+        .send("BEGIN transaction:t")
+        .send("SEND transaction:t destination:first")
+        .send("SEND transaction:t destination:/exchange/internal")
+        .send("COMMIT transaction:t")
+        .expectFatal("access_refused");
+    assertEquals(0, channel.messageCount("first"));
+  }
+
+  @Test
+  void stuckFrameOfAClosedSocketDoesNotKeepDeliveries() throws Exception {
+    declare("stuck");
+    channel.queueDeclare("kept", false, false, false, null);
+    RawStompClient client = connect().send("SEND destination:/amq/queue/kept");
+    client.send("SUBSCRIBE destination:/amq/queue/kept ack:client").expect("MESSAGE");
+    ShardId shard = requireNonNull(server.broker().definitions().queue("/", "stuck")).shard();
+    MemoryLog log = cluster.log(shard.topic(), shard.partition());
+    log.hold();
+    try {
+      client.send("SEND destination:/amq/queue/stuck").send("SEND destination:stuck").close();
+      Await.strictly(() -> server.connections().describe().get().size() == 1);
+      assertEquals(0, channel.messageCount("kept"));
+      cluster.skip(31_000);
+      awaitReady("kept", 1);
+    } finally {
+      log.release();
+    }
+  }
+
+  @Test
+  void cumulativeAckLeavesAnEarlierSubscriptionWithTheSameIdAlone() throws Exception {
+    RawStompClient client = connect().send("SUBSCRIBE id:1 ack:client destination:earlier");
+    client.send("SEND destination:earlier").expect("MESSAGE");
+    client.send("UNSUBSCRIBE id:1").send("SUBSCRIBE id:1 ack:client destination:later");
+    client.send("SEND destination:later").expect("MESSAGE");
+    String last = client.send("SEND destination:later").expect("MESSAGE").header("ack");
+    client.send("ACK id:" + last).call("DISCONNECT");
+    assertEquals(1, channel.messageCount("earlier"));
+    assertEquals(0, channel.messageCount("later"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void largeWebSocketFrameIsSubjectToBackPressureAndOutlivesTheClose(boolean sendsClose)
+      throws Throwable {
+    String queue = "web-" + sendsClose;
+    declare(queue);
+    Socket page = logInFromPage("http://localhost", "CONNECTED");
+    byte[] sends = frame("SEND destination:" + queue, "").repeat(20_000).getBytes(UTF_8);
+    duringAlarm(
+        () -> {
+          DataOutputStream out = new DataOutputStream(page.getOutputStream());
+          out.writeShort(0x81ff);
+          out.writeLong(sends.length);
+          out.writeInt(0);
+          out.write(
+              ByteBuffer.allocate(sends.length + 6)
+                  .put(sends)
+                  .putShort((short) (sendsClose ? 0x8880 : 0x8180))
+                  .array());
+          if (!sendsClose) {
+            page.shutdownOutput();
+          }
+        },
+        () -> {
+          long used = server.broker().budget().budget().used(StateKind.MESSAGES);
+          assertTrue(used > sends.length && used < 3_000_000, used + " bytes");
+        });
+    page.getInputStream().readAllBytes();
+    awaitReady(queue, 20_000);
+  }
+
+  @Test
+  void pageOfAnotherSiteCannotTypeTheDefaultCredentials() throws Exception {
+    logInFromPage("https://other.example", "ERROR");
+  }
+
+  private Socket logInFromPage(String origin, String expected) throws IOException {
+    Socket socket = clients.add(new Socket());
+    socket.connect(server.addresses(ClientKind.WEB_STOMP).get(0));
+    socket.setSoTimeout(60_000);
+    String login = frame("CONNECT login:guest passcode:guest", "");
+    String request =
+        String.join(
+            "\r\n",
+            "GET /ws HTTP/1.1",
+            "Upgrade: websocket",
+            "Sec-WebSocket-Key: a",
+            "Sec-WebSocket-Version: 13",
+            "Origin: " + origin,
+            "",
+            "\201" + (char) (128 + login.length()) + "\0\0\0\0" + login);
+    socket.getOutputStream().write(request.getBytes(ISO_8859_1));
+    assertEquals(
+        expected,
+        new Scanner(socket.getInputStream(), ISO_8859_1).findWithinHorizon("CONNECTED|ERROR", 0));
+    return socket;
   }
 
   private static boolean isBlocking() throws Exception {

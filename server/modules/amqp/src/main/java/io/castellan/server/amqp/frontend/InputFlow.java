@@ -148,8 +148,13 @@ public final class InputFlow {
   }
 
   /** Returns whether the commands that have been read must wait. One read can have thousands. */
-  boolean isFull() {
+  public boolean isFull() {
     return full;
+  }
+
+  /** Returns whether an alarm holds the connection's input back. */
+  public boolean isBlocked() {
+    return blocked;
   }
 
   /** Counts bytes that only the client can free. Throws 406 if they grow and there is no room. */
