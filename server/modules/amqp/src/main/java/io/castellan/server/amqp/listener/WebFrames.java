@@ -61,6 +61,8 @@ final class WebFrames extends ChannelDuplexHandler {
     } else if (frame instanceof TextWebSocketFrame && client.kind() == ClientKind.WEB_MQTT) {
       frame.release();
       fail(WebSocketCloseStatus.INVALID_MESSAGE_TYPE, "MQTT needs binary frames"); // MQTT-6.0.0-1
+    } else if (!frame.content().isReadable()) {
+      frame.release(); // It must not wait, because only waiting bytes are resumed.
     } else if (waiting.isEmpty() && frame.content().readableBytes() <= SLICE_BYTES) {
       context.fireChannelRead(frame.content());
     } else {
