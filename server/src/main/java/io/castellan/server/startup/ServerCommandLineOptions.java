@@ -55,11 +55,11 @@ public record ServerCommandLineOptions(
         continue;
       }
       if (option.equals("--amqp")) {
-        overrides.add(ServerConfig.AMQP_ENABLE + "=true");
+        enableAmqp(overrides);
         continue;
       }
       if (option.equals("--mqtt") || option.equals("--stomp")) {
-        overrides.add(ServerConfig.AMQP_ENABLE + "=true");
+        enableAmqp(overrides);
         overrides.add(ServerConfig.enableKey(option.substring(2)) + "=true");
         continue;
       }
@@ -82,9 +82,10 @@ public record ServerCommandLineOptions(
       switch (name) {
         case "--zoo-cfg" -> zooCfg = Path.of(value);
         case "--server-properties" -> serverProperties = Path.of(value);
-        case "--rabbitmq-conf" ->
-            overrides.addAll(
-                List.of(ServerConfig.AMQP_ENABLE + "=true", ServerConfig.AMQP_FILE + "=" + value));
+        case "--rabbitmq-conf" -> {
+          enableAmqp(overrides);
+          overrides.add(ServerConfig.AMQP_FILE + "=" + value);
+        }
         case "--schema-registry-properties" -> registryFile = value;
         case "--port-offset" -> offset = PortOffset.parse(value);
         case "--override" -> overrides.add(value);
@@ -135,6 +136,13 @@ public record ServerCommandLineOptions(
     }
     return new ServerCommandLineOptions(
         zooCfg, serverProperties, false, List.copyOf(overrides), offset, null);
+  }
+
+  /** Several options imply it, and a repeated override would get a warning. */
+  private static void enableAmqp(List<String> overrides) {
+    String override = ServerConfig.AMQP_ENABLE + "=true";
+    overrides.remove(override);
+    overrides.add(override);
   }
 
   private static boolean isOption(String name) {
