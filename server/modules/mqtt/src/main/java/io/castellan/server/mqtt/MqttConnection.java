@@ -72,6 +72,10 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
   private @Nullable ConnectRequest request;
   private @Nullable CompletableFuture<MqttSession> claim;
   private @Nullable Parts parts;
+
+  /** For the log, which also names a client whose login is refused. */
+  private String clientId = "";
+
   private boolean v5;
   private boolean keepsWill = true;
   private long expirySeconds;
@@ -227,6 +231,9 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
 
   private void connect(MqttConnectMessage packet) {
     v5 = packet.variableHeader().version() == 5;
+    clientId =
+        ShortString.truncate(packet.payload().clientIdentifier(), MAX_REASON_BYTES)
+            .replaceAll("\\p{Cntrl}", "?");
     ConnectRequest checked = ConnectRequest.of(packet, client, front.config);
     request = checked;
     expirySeconds = checked.expirySeconds();
@@ -325,7 +332,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
         .log(
             "Closing an MQTT connection name={} clientId={} reason={}",
             client.name(),
-            request == null ? "" : request.id().clientId(),
+            request == null ? clientId : request.id().clientId(),
             detail);
     MqttProperties properties = new MqttProperties();
     if (request != null
@@ -344,6 +351,12 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
 
   @Override
   public void onClosed() {
+    if (request != null && !finishing && !ended) {
+      log.info(
+          "An MQTT connection ended without a DISCONNECT name={} clientId={}",
+          client.name(),
+          request.id().clientId());
+    }
     finishing = true;
     handle(END);
     closeLater(
@@ -411,8 +424,8 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
 
   @Override
   public boolean tick(long nowMs) {
-    if (!client.output.isWritable()) {
-      backlog.extendWait(nowMs); // Retained messages wait for the client.
+    if (!client.output.isWritable() || (parts != null && parts.subscriber.isReplaying())) {
+      backlog.extendWait(nowMs); // Retained messages wait for the client or for memory.
     }
     backlog.tick(nowMs);
     if (parts != null && !ended) {

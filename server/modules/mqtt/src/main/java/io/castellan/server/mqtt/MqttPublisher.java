@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +38,7 @@ import org.slf4j.LoggerFactory;
 final class MqttPublisher {
   private static final Logger log = LoggerFactory.getLogger(MqttPublisher.class);
   private static final int ENTRY_BYTES = 128;
+  private static final int LOGGED_QUEUES = 5;
   private static final CompletableFuture<Void> READY = completedFuture(null);
 
   private static final class Ack {
@@ -66,6 +68,7 @@ final class MqttPublisher {
 
   private final Deque<Step> steps = new ArrayDeque<>(0);
   private boolean failed;
+  private boolean warnedOfRejection;
 
   MqttPublisher(MqttContext context) {
     this.context = context;
@@ -231,6 +234,8 @@ final class MqttPublisher {
     ReasonCode success = unroutable && ack.qos < 2 ? ReasonCode.NO_SUBSCRIBERS : ReasonCode.SUCCESS;
     int bytes = (int) Math.min(Integer.MAX_VALUE, (long) shares.size() * routed.heapBytes());
     client.input.countStoring(bytes);
+    String key = routed.message().routingKey();
+    List<Queue> queues = routed.queues();
     Confirm confirm =
         channel.beginStore(
             routed,
@@ -238,6 +243,17 @@ final class MqttPublisher {
             ack.qos > 0,
             ok -> {
               client.input.countStoring(-bytes);
+              if (!ok && !warnedOfRejection) {
+                warnedOfRejection = true;
+                log.warn(
+                    "A queue rejected an MQTT publish, for example because it is full. This is logged once for a connection clientId={} key={} queues={}",
+                    context.session().id.clientId(),
+                    key,
+                    Stream.concat(queues.stream(), shares.stream().map(ExchangeRouter.Share::queue))
+                        .limit(LOGGED_QUEUES)
+                        .map(Queue::name)
+                        .toList());
+              }
               finish(ack, ok ? success : ReasonCode.REJECTED);
             });
     for (ExchangeRouter.Share share : shares) {

@@ -38,6 +38,7 @@ final class MqttSubscriber {
   private final MqttContext context;
   private final MqttDeliveries deliveries;
   private final ClientSocket client;
+  private @Nullable RetainedReplay replay;
 
   MqttSubscriber(MqttContext context, MqttDeliveries deliveries) {
     this.context = context;
@@ -69,11 +70,20 @@ final class MqttSubscriber {
                       results.stream().map(Result::code).toList()));
               check(results);
               deliveries.unpause();
-              return RetainedReplay.start(
-                  context,
-                  deliveries,
-                  results.stream().flatMap(result -> Stream.ofNullable(result.replay)).toList());
+              replay =
+                  new RetainedReplay(
+                      context,
+                      deliveries,
+                      results.stream()
+                          .flatMap(result -> Stream.ofNullable(result.replay))
+                          .toList());
+              return replay.start().whenComplete((unused, failure) -> replay = null);
             });
+  }
+
+  /** Returns whether retained messages are on their way, and wait for no queue. */
+  boolean isReplaying() {
+    return replay != null && !replay.isStoring();
   }
 
   private CompletableFuture<Result> subscribe(

@@ -1,10 +1,10 @@
 package io.castellan.server.mqtt;
 
 import io.castellan.amqp.protocol.AmqpException;
-import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.frontend.ClientSocket;
+import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.relay.Confirm;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -12,90 +12,91 @@ import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends new subscriptions their retained messages, a page at a time. Those for QoS 1 and 2 pass
  * through the session's queue, which gives them flow control and redelivery.
+ *
+ * <p>Each subscriber gets copies, so a page is read only once the node has memory for it.
  */
 final class RetainedReplay {
-  private static final int PAGE_BYTES = 1 << 20;
+  private static final int PAGE_BYTES = 256 * 1024;
   private static final int PAGE_TOPICS = 8192;
+  private static final int MESSAGE_OVERHEAD = 256;
 
-  private record Copy(ClientState state, MqttSubscription subscription) {}
+  /** What a page may have beyond its lease, so that a small one never waits for large ones. */
+  private static final int FREE_BYTES = 4096;
 
   private final MqttContext context;
+  private final ClientSocket client;
   private final MqttDeliveries deliveries;
   private final Deque<MqttSubscription> pending;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
-
-  /** What the current page has put into the queue. */
-  private final List<Copy> copies = new ArrayList<>();
-
   private String after = "";
+  private boolean storing;
 
-  private RetainedReplay(
+  RetainedReplay(
       MqttContext context, MqttDeliveries deliveries, List<MqttSubscription> subscriptions) {
     this.context = context;
+    this.client = context.client();
     this.deliveries = deliveries;
     this.pending = new ArrayDeque<>(new LinkedHashSet<>(subscriptions));
   }
 
-  static CompletableFuture<Void> start(
-      MqttContext context, MqttDeliveries deliveries, List<MqttSubscription> subscriptions) {
-    RetainedReplay replay = new RetainedReplay(context, deliveries, subscriptions);
-    replay.nextPage();
-    return replay.done;
+  CompletableFuture<Void> start() {
+    guarded(this::nextPage);
+    return done;
   }
 
-  private void nextPage() {
-    ClientSocket client = context.client();
-    if (!client.isOpen()) {
-      done.complete(null);
-      return;
-    }
-    Confirm page =
-        new Confirm(
-            ok -> {
-              repeatChanged();
-              if (pending.isEmpty()) {
-                done.complete(null);
-              } else {
-                client.output.drained().thenRunAsync(this::nextPage, client.worker.loop());
-              }
-            });
+  /** Returns whether a page waits for the session's queue, not for memory or the client. */
+  boolean isStoring() {
+    return storing;
+  }
+
+  private void guarded(Runnable step) {
     try {
-      fill(page);
-      page.done(true);
+      step.run();
     } catch (RuntimeException e) {
       done.completeExceptionally(e);
     }
   }
 
-  private void fill(Confirm page) {
+  private void whenDrained(Runnable step) {
+    client.output.drained().thenRunAsync(() -> guarded(step), client.worker.loop());
+  }
+
+  private void nextPage() {
+    if (pending.isEmpty() || !client.isOpen()) {
+      done.complete(null);
+      return;
+    }
+    MqttSubscription subscription = pending.element();
+    var states =
+        context
+            .front()
+            .retained
+            .candidates(context.session().id.vhost(), subscription.filter(), after);
+    List<String> topics = new ArrayList<>();
     long bytes = 0;
-    for (int visits = 0; !pending.isEmpty(); pending.remove(), after = "") {
-      MqttSubscription subscription = pending.element();
-      for (var states =
-              context
-                  .front()
-                  .retained
-                  .candidates(context.session().id.vhost(), subscription.filter(), after);
-          states.hasNext(); ) {
-        if (++visits > PAGE_TOPICS
-            || bytes >= PAGE_BYTES
-            || !context.client().output.isWritable()) {
-          return;
-        }
-        ClientState state = states.next();
-        after = state.name();
-        if (MqttTopics.matches(subscription.filter(), after) && mayRead(after)) {
-          bytes += state.value().length + after.length();
-          if (send(state, subscription, page)) {
-            copies.add(new Copy(state, subscription));
-          }
-        }
+    for (int visits = 0; visits < PAGE_TOPICS && bytes < PAGE_BYTES && states.hasNext(); visits++) {
+      ClientState state = states.next();
+      after = state.name();
+      if (MqttTopics.matches(subscription.filter(), after) && mayRead(after)) {
+        bytes += sizeOf(state);
+        topics.add(after);
       }
     }
+    if (!states.hasNext()) {
+      pending.remove();
+      after = "";
+    }
+    new Page(subscription, topics, false).send(null, 0);
+  }
+
+  private static long sizeOf(ClientState state) {
+    return (long) MESSAGE_OVERHEAD + state.name().length() + state.value().length;
   }
 
   private boolean mayRead(String topic) {
@@ -107,36 +108,93 @@ final class RetainedReplay {
     }
   }
 
-  /**
-   * A later message may have reached the queue before the copy, which must not be the last word.
-   */
-  private void repeatChanged() {
-    for (Copy copy : copies) {
-      if (context.client().broker.definitions().get(copy.state.key()) instanceof ClientState now
-          && !now.equals(copy.state)) {
-        send(now, copy.subscription, context.channel().work);
-      }
-    }
-    copies.clear();
+  private @Nullable ClientState current(String topic) {
+    return client
+        .broker
+        .definitions()
+        .table(context.session().id.vhost(), RetainedMessages.TABLE)
+        .get(topic);
   }
 
-  /** Returns whether the message takes the way through the queue. */
-  private boolean send(ClientState state, MqttSubscription subscription, Confirm page) {
-    Publication message = RetainedMessages.read(state);
-    AmqpBroker broker = context.client().broker;
-    Queue queue = context.queue(1);
-    if (message.expiresAtMs() <= broker.clock().wallClockMs() || !context.client().isOpen()) {
-      return false;
-    } else if (subscription.qos() == 0 || queue == null || broker.blockedReason() != null) {
-      // During an alarm nothing is added to queues, but subscribers must be able to drain them.
-      deliveries.sendRetained(message.with(0, true), subscription.id());
-      return false;
+  /** Some topics of one subscription. Their messages may change while it waits. */
+  private final class Page {
+    private final MqttSubscription subscription;
+    private final List<String> topics;
+    private final boolean repeat;
+    private MemoryPool.@Nullable Lease lease;
+
+    Page(MqttSubscription subscription, List<String> topics, boolean repeat) {
+      this.subscription = subscription;
+      this.topics = topics;
+      this.repeat = repeat;
     }
-    Publication copy = message.with(Math.min(message.qos(), subscription.qos()), true);
-    context
-        .client()
-        .worker
-        .enqueue(List.of(queue), context.front().mapper.replay(copy, subscription.id()), page);
-    return true;
+
+    /** Sends the messages if what it has leased is enough for them, and else asks again. */
+    void send(@Nullable MemoryPool leased, long leasedBytes) {
+      List<ClientState> states =
+          client.isOpen()
+              ? topics.stream().flatMap(topic -> Stream.ofNullable(current(topic))).toList()
+              : List.of();
+      long bytes = states.stream().mapToLong(RetainedReplay::sizeOf).sum();
+      // During an alarm nothing is added to queues, but subscribers must be able to drain them.
+      Queue queue =
+          subscription.qos() == 0 || client.broker.blockedReason() != null
+              ? null
+              : context.queue(1);
+      MemoryPool pool =
+          queue == null ? client.broker.memory().deliveries : client.broker.memory().arrivals;
+      if (bytes > FREE_BYTES + (pool.equals(leased) ? leasedBytes : 0)) {
+        release();
+        // A client that does not read ties up no further memory.
+        whenDrained(
+            () -> {
+              lease = pool.lease(bytes);
+              lease.then(client.worker.loop(), () -> guarded(() -> send(pool, bytes)));
+            });
+        return;
+      }
+      storing = true;
+      Confirm stored = new Confirm(ok -> finish(queue == null || repeat ? List.of() : states));
+      guarded(() -> states.forEach(state -> deliver(RetainedMessages.read(state), queue, stored)));
+      stored.done(true);
+    }
+
+    private void deliver(Publication message, @Nullable Queue queue, Confirm stored) {
+      if (message.expiresAtMs() <= client.broker.clock().wallClockMs()) {
+        return;
+      } else if (queue == null) {
+        deliveries.sendRetained(message.with(0, true), subscription.id());
+        return;
+      }
+      Publication copy = message.with(Math.min(message.qos(), subscription.qos()), true);
+      client.worker.enqueue(
+          List.of(queue), context.front().mapper.replay(copy, subscription.id()), stored);
+    }
+
+    /**
+     * A later message may have reached the queue before a copy, which must not be the last word.
+     */
+    private void finish(List<ClientState> queued) {
+      storing = false;
+      release();
+      List<String> changed =
+          queued.stream()
+              .filter(state -> !state.equals(current(state.name())))
+              .map(ClientState::name)
+              .toList();
+      if (!changed.isEmpty()) {
+        new Page(subscription, changed, true).send(null, 0);
+      } else if (pending.isEmpty()) {
+        done.complete(null);
+      } else {
+        whenDrained(RetainedReplay.this::nextPage);
+      }
+    }
+
+    private void release() {
+      if (lease != null) {
+        lease.close();
+      }
+    }
   }
 }

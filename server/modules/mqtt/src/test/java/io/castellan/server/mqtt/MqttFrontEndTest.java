@@ -361,6 +361,56 @@ class MqttFrontEndTest {
   }
 
   @Test
+  void aLargeRetainedMessageIsCopiedOnlyWhenThereIsMemory() throws Exception {
+    String large = "x".repeat(100_000);
+    guest().publish("large", large, true);
+    guest().publish("small", "x", true);
+    var memory = cluster.server(0).broker().memory();
+    for (int qos = 0; qos <= 1; qos++) {
+      var pool = qos == 0 ? memory.deliveries : memory.arrivals;
+      MqttPeer reader = guest();
+      try (var all = pool.lease(pool.limit())) {
+        all.granted().join();
+        reader.subscribe("large", qos);
+        Await.until("the copy waits", pool::isContended);
+        reader.send(MqttMessage.PINGREQ);
+        reader.expect(MqttMessageType.PINGRESP);
+        guest().subscribe("large", qos).close();
+        assertEquals("small=x", guest().subscribe("small", qos).receive());
+      }
+      assertEquals("large=" + large, reader.receive());
+      Await.until("the memory is returned", () -> pool.used() == 0);
+    }
+  }
+
+  @Test
+  void theLogNamesADeviceThatIsRefusedRejectedOrLost() throws Exception {
+    open(0).send(session("stranger", 0).username("u").password("p".getBytes(UTF_8)).build());
+    connect(0, session("polite", 0)).disconnect();
+    try (var amqp = cluster.connect(0);
+        MqttPeer device = connect(0, session("d", 0))) {
+      var channel = amqp.createChannel();
+      channel.queueDeclare(
+          "full", true, false, false, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+      channel.queueBind("full", "amq.topic", "t");
+      for (int reason : List.of(0, 0x83, 0x83)) {
+        device.send(message("t", "x", 1).build());
+        assertEquals(reason, device.reason(PUBACK));
+      }
+    }
+    for (String expected :
+        List.of(
+            "Closing.*clientId=stranger .*",
+            ".*clientId=d key=t queues=.full.",
+            ".*DISCONNECT.*clientId=d",
+            ".*without a DISCONNECT.*")) {
+      Await.until(
+          expected,
+          () -> bugs.lines().stream().filter(line -> line.matches(expected)).count() == 1);
+    }
+  }
+
+  @Test
   void duringAnAlarmRetainedMessagesAreNotQueued() throws Exception {
     guest().publish("t", "x", true);
     cluster.server(0).broker().alarms().forceDisk(true);
