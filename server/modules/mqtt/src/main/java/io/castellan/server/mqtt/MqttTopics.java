@@ -101,6 +101,32 @@ record MqttTopics(boolean sparkplug) {
     return at > topic.length();
   }
 
+  /**
+   * Returns a name before which no topic after this one, in their sorted order, matches a filter.
+   * That is the topic itself if nothing can be skipped.
+   */
+  static String skip(String filter, String topic) {
+    int at = 0;
+    for (String level : filter.split("/", -1)) {
+      if (level.equals("#") || at > topic.length()) {
+        return topic;
+      }
+      int end = at + levelLength(topic, at);
+      if (!level.equals("+") && !level.equals(topic.substring(at, end))) {
+        String wanted = topic.substring(0, at) + level;
+        String next = topic.compareTo(wanted) < 0 ? wanted : wanted + '/';
+        return topic.compareTo(next) < 0 ? next : pastSubtree(topic, at);
+      }
+      at = end + 1;
+    }
+    return at > topic.length() ? topic : pastSubtree(topic, at);
+  }
+
+  /** The digit 0 follows the slash. */
+  private static String pastSubtree(String topic, int levelAt) {
+    return levelAt == 0 ? topic : topic.substring(0, levelAt - 1) + '0';
+  }
+
   private static int levelLength(String name, int from) {
     int slash = name.indexOf('/', from);
     return (slash < 0 ? name.length() : slash) - from;

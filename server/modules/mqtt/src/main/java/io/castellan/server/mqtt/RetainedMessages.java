@@ -5,7 +5,6 @@ import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.server.logs.Fragments;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.NavigableMap;
 
 /**
@@ -48,16 +47,14 @@ final class RetainedMessages {
     return true;
   }
 
-  /** Returns those after a topic, in order, that begin as a filter does before its wildcards. */
-  Iterator<ClientState> candidates(String vhost, String filter, String after) {
+  /** Returns those that begin as a filter does before its wildcards. */
+  NavigableMap<String, ClientState> candidates(String vhost, String filter) {
     NavigableMap<String, ClientState> table = definitions.table(vhost, TABLE);
     String prefix = filter.replaceFirst("(?s)/?[+#].*", "");
     if (!prefix.isEmpty()) {
       // The digit 0 follows the slash.
       table = table.subMap(prefix, true, prefix + (prefix.equals(filter) ? '\0' : '0'), false);
     }
-    return enabled
-        ? (after.isEmpty() ? table : table.tailMap(after, false)).values().iterator()
-        : Collections.emptyIterator();
+    return enabled ? table : Collections.emptyNavigableMap();
   }
 }

@@ -73,22 +73,21 @@ final class RetainedReplay {
       return;
     }
     MqttSubscription subscription = pending.element();
-    var states =
-        context
-            .front()
-            .retained
-            .candidates(context.session().id.vhost(), subscription.filter(), after);
+    String filter = subscription.filter();
+    var table = context.front().retained.candidates(context.session().id.vhost(), filter);
+    var next = table.higherEntry(after);
     List<String> topics = new ArrayList<>();
     long bytes = 0;
-    for (int visits = 0; visits < PAGE_TOPICS && bytes < PAGE_BYTES && states.hasNext(); visits++) {
-      ClientState state = states.next();
-      after = state.name();
-      if (MqttTopics.matches(subscription.filter(), after) && mayRead(after)) {
-        bytes += sizeOf(state);
+    for (int visits = 0; visits < PAGE_TOPICS && bytes < PAGE_BYTES && next != null; visits++) {
+      after = next.getKey();
+      if (MqttTopics.matches(filter, after) && mayRead(after)) {
+        bytes += sizeOf(next.getValue());
         topics.add(after);
       }
+      String from = MqttTopics.skip(filter, after);
+      next = from.equals(after) ? table.higherEntry(after) : table.ceilingEntry(from);
     }
-    if (!states.hasNext()) {
+    if (next == null) {
       pending.remove();
       after = "";
     }
