@@ -549,6 +549,7 @@ class ArchitectureTest {
                 "server.auth.oauth", // Only for a Strimzi option that has JsonPath.
                 "server.amqp",
                 "server.amqpnode",
+                "server.mqtt",
                 "server.console",
                 "server.command",
                 "server.copy.backup",

@@ -107,11 +107,13 @@ class BrokerConfigTest {
       // controller (see StorageToolTest), not the broker. The running broker follows
       // metric.reporters, which CruiseControlReporterTest covers, and cordons (see CordonTest).
       // The reader of the file resolves relative paths (see InitCommandTest).
+      // MqttStompNodeTest covers the keys that turn on MQTT and STOMP.
       if (!UNSUPPORTED_KEYS.contains(key.name())
           && !key.name().equals("metric.reporters")
           && !key.name().equals(CordonSettings.KEY)
           && !key.name().equals("castellan.paths.relative.to.config")
-          && !key.name().matches("castellan\\.(amqp|auto\\.balance|schema|standalone)\\..*")) {
+          && !key.name()
+              .matches("castellan\\.(amqp|mqtt|stomp|auto\\.balance|schema|standalone)\\..*")) {
         boolean isZkTlsKey =
             key.name().startsWith("zookeeper.ssl.") && !key.name().endsWith("client.enable");
         Map<String, String> setting =

@@ -8,21 +8,13 @@ import io.castellan.server.amqp.frontend.ClientProtocol;
 import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.amqp.frontend.FrontEnd;
 import io.castellan.server.amqp.frontend.WebUpgrade;
+import io.castellan.server.http.UpgradeRequest;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.http.HttpDecoderConfig;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaders;
-import io.netty.handler.codec.http.HttpMethod;
-import io.netty.handler.codec.http.HttpRequest;
-import io.netty.handler.codec.http.HttpRequestDecoder;
-import io.netty.handler.codec.http.HttpResponseStatus;
-import io.netty.handler.codec.http.HttpUtil;
-import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import io.netty.handler.ssl.SslHandler;
@@ -43,10 +35,6 @@ import org.slf4j.LoggerFactory;
 final class WebFrontEnd implements FrontEnd {
   private static final Logger log = LoggerFactory.getLogger(WebFrontEnd.class);
 
-  /** A browser sends the cookies of all the host's ports, and a query may have a token. */
-  private static final HttpDecoderConfig HTTP =
-      new HttpDecoderConfig().setMaxInitialLineLength(8 * 1024).setMaxHeaderSize(32 * 1024);
-
   /** The subprotocols, the preferred one first. */
   private static final List<String> MQTT = List.of("mqtt", "mqttv3.1");
 
@@ -64,7 +52,8 @@ final class WebFrontEnd implements FrontEnd {
 
   @Override
   public ClientProtocol accept(ClientSocket client) {
-    client.socket.pipeline().addLast(new HttpRequestDecoder(HTTP), new Handshake(client));
+    Handshake handshake = new Handshake(client);
+    client.socket.pipeline().addLast(handshake.decoder, handshake);
     return inner.accept(client);
   }
 
@@ -84,6 +73,7 @@ final class WebFrontEnd implements FrontEnd {
   /** Answers one request. Netty's handshaker would write through the protocol's encoders. */
   private final class Handshake extends ChannelDuplexHandler {
     private final ClientSocket client;
+    private final ChannelHandler decoder = UpgradeRequest.newDecoder();
     private boolean answered;
 
     Handshake(ClientSocket client) {
@@ -92,14 +82,15 @@ final class WebFrontEnd implements FrontEnd {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object part) {
-      if (part instanceof HttpRequest request && !answered) {
+      UpgradeRequest request = UpgradeRequest.of(part);
+      if (request != null && !answered) {
         answered = true;
         answer(context, request);
-      } else if (part instanceof LastHttpContent && client.upgrade() != null) {
+      } else if (UpgradeRequest.isLast(part) && client.upgrade() != null) {
         ChannelPipeline pipeline = context.pipeline();
         pipeline.addAfter(context.name(), null, new WebFrames(client, config.textFrames()));
         pipeline.replace(this, null, new WebSocket13FrameEncoder(false));
-        pipeline.replace(HttpRequestDecoder.class, null, new WebFrameDecoder(client, config));
+        pipeline.replace(decoder, null, new WebFrameDecoder(client, config));
       }
       ReferenceCountUtil.release(part);
     }
@@ -111,33 +102,26 @@ final class WebFrontEnd implements FrontEnd {
       promise.trySuccess();
     }
 
-    private void answer(ChannelHandlerContext context, HttpRequest request) {
-      HttpHeaders headers = request.headers();
+    private void answer(ChannelHandlerContext context, UpgradeRequest request) {
       boolean mqtt = client.kind() == ClientKind.WEB_MQTT;
       Optional<String> subprotocol =
           (mqtt ? MQTT : STOMP)
               .stream()
-                  .filter(
-                      name ->
-                          headers.containsValue(
-                              HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, name, false))
+                  .filter(name -> request.lists("sec-websocket-protocol", name, false))
                   .findFirst();
-      String key = headers.get(HttpHeaderNames.SEC_WEBSOCKET_KEY);
-      String path = new QueryStringDecoder(request.uri()).rawPath();
-      if (request.decoderResult().isFailure()) {
+      String key = request.header("sec-websocket-key");
+      String path = request.path();
+      if (request.isMalformed()) {
         refuse(context, 400, "the HTTP request is malformed or too large");
-      } else if (!headers.containsValue(HttpHeaderNames.UPGRADE, "websocket", true)) {
+      } else if (!request.lists("upgrade", "websocket", true)) {
         // Load balancers probe like this, so it is not logged.
         sendError(context, isServed(path) ? 426 : 404, "this port serves only WebSockets");
       } else if (!isServed(path)) {
         refuse(context, 404, "the path must be " + config.path());
       } else if (!List.of("7", "8", "13")
-          .contains(headers.get(HttpHeaderNames.SEC_WEBSOCKET_VERSION, ""))) {
+          .contains(String.valueOf(request.header("sec-websocket-version")))) {
         refuse(context, 426, "the WebSocket version must be 13");
-      } else if (key == null
-          || !request.method().equals(HttpMethod.GET)
-          || HttpUtil.getContentLength(request, 0L) > 0
-          || HttpUtil.isTransferEncodingChunked(request)) {
+      } else if (key == null || !request.isGetWithoutBody()) {
         refuse(context, 400, "the request must be a GET with a Sec-WebSocket-Key and no body");
       } else if (mqtt && subprotocol.isEmpty()) {
         refuse(context, 400, "the client must offer the subprotocol mqtt");
@@ -148,8 +132,9 @@ final class WebFrontEnd implements FrontEnd {
         boolean tls = context.pipeline().get(SslHandler.class) != null;
         client.setUpgrade(
             new WebUpgrade(
-                WebOrigins.foreign(headers, client.peer.getAddress(), tls, config.origins()),
-                headers.get(HttpHeaderNames.AUTHORIZATION)));
+                WebOrigins.foreign(
+                    request::header, client.peer.getAddress(), tls, config.origins()),
+                request.header("authorization")));
         send(
             context,
             101,
@@ -187,8 +172,7 @@ final class WebFrontEnd implements FrontEnd {
     }
 
     private void send(ChannelHandlerContext context, int status, String headers, String body) {
-      String text =
-          "HTTP/1.1 " + HttpResponseStatus.valueOf(status) + "\r\n" + headers + "\r\n\r\n" + body;
+      String text = UpgradeRequest.statusLine(status) + "\r\n" + headers + "\r\n\r\n" + body;
       context.write(Unpooled.wrappedBuffer(text.getBytes(ISO_8859_1)), context.voidPromise());
     }
   }

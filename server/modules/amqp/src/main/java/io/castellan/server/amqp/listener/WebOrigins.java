@@ -1,11 +1,12 @@
 package io.castellan.server.amqp.listener;
 
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaders;
+import static java.util.Objects.requireNonNullElse;
+
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -21,16 +22,19 @@ final class WebOrigins {
 
   /** Returns a request's origin, or null if it has none, the server's own or an allowed one. */
   static @Nullable String foreign(
-      HttpHeaders headers, InetAddress peer, boolean tls, List<String> allowed) {
+      Function<String, @Nullable String> headers,
+      InetAddress peer,
+      boolean tls,
+      List<String> allowed) {
     String origin =
-        headers.get(HttpHeaderNames.ORIGIN, headers.get(HttpHeaderNames.SEC_WEBSOCKET_ORIGIN));
+        headers.apply(headers.apply("origin") != null ? "origin" : "sec-websocket-origin");
     if (origin == null
         || allowed.contains("*")
         || allowed.stream().anyMatch(origin::equalsIgnoreCase)) {
       return null;
     }
     String page = host(origin);
-    String server = host(headers.get(HttpHeaderNames.HOST, ""));
+    String server = host(requireNonNullElse(headers.apply("host"), ""));
     boolean same = !page.isEmpty() && page.equals(server);
     // Any site can point its own name at this server (DNS rebinding), so without a certificate the
     // same name proves nothing of a browser. Libraries such as Paho make up an origin from the
@@ -38,7 +42,7 @@ final class WebOrigins {
     boolean proven =
         tls
             || NetUtil.createByteArrayFromIpAddressString(page) != null
-            || !headers.contains(HttpHeaderNames.USER_AGENT);
+            || headers.apply("user-agent") == null;
     boolean own =
         (same && proven) || (isLoopback(page) && (peer.isLoopbackAddress() || isLoopback(server)));
     return own ? null : origin.substring(0, Math.min(origin.length(), MAX_LOGGED_CHARS));

@@ -201,8 +201,8 @@ class WebSocketTest {
     InetAddress address = NetUtil.createInetAddressFromIpAddressString(peer);
     assertEquals(
         own ? null : origin,
-        WebOrigins.foreign(headers, address, false, List.of("https://app.example")));
-    assertEquals(null, WebOrigins.foreign(headers, address, false, List.of("*")));
+        WebOrigins.foreign(headers::get, address, false, List.of("https://app.example")));
+    assertEquals(null, WebOrigins.foreign(headers::get, address, false, List.of("*")));
   }
 
   @Test
@@ -213,10 +213,10 @@ class WebSocketTest {
             .add("User-Agent", "Mozilla/5.0");
     InetAddress peer = NetUtil.createInetAddressFromIpAddressString("192.0.2.1");
     assertEquals(
-        null, WebOrigins.foreign(headers.set("Host", "mq.example"), peer, true, List.of()));
+        null, WebOrigins.foreign(headers.set("Host", "mq.example")::get, peer, true, List.of()));
     assertEquals(
         "https://mq.example",
-        WebOrigins.foreign(headers.set("Host", "other.example"), peer, true, List.of()));
+        WebOrigins.foreign(headers.set("Host", "other.example")::get, peer, true, List.of()));
   }
 
   /** Returns a client's frame, with a character for each byte. */
