@@ -271,7 +271,9 @@ public final class ClientSocket {
       protocol().sendHeartbeat();
     }
     busy |= protocol().tick(nowMs) || heartbeatMs > 0;
-    long dueMs = Math.min(nowMs + IDLE_TICK_MS, Math.min(deadlineMs, silentAtMs));
+    // On a grid, so that the loop wakes up once for many connections.
+    long idleAtMs = nowMs - Math.floorMod(nowMs, TICK_MS) + IDLE_TICK_MS;
+    long dueMs = Math.min(idleAtMs, Math.min(deadlineMs, silentAtMs));
     tickWithin(busy || dueMs <= nowMs ? TICK_MS : dueMs - nowMs);
   }
 
