@@ -15,6 +15,9 @@ final class AmqpFootprint {
   /** Old messages also keep what the cleaner tolerates, and the rest of their first segment. */
   private static final int IDLE_SHARD_MIB = 64;
 
+  /** The history that is not worth a snapshot yet, and the rest of its first segment. */
+  private static final int DEFINITIONS_MIB = 8;
+
   /** For the shards' caches of bodies, and for what the first faults load. */
   private static final int HEAP_SLACK_MIB = 12;
 
@@ -35,14 +38,20 @@ final class AmqpFootprint {
   void checkDrained() throws InterruptedException {
     await("Largest AMQP shard after draining", this::largestShardMib, DRAINED_SHARD_MIB);
     await(
+        "The log of the definitions", () -> largestLogMib("__amqp_definitions.*"), DEFINITIONS_MIB);
+    await(
         "Live heap above its base after draining",
         () -> largestHeapMib() - baseHeapMib,
         HEAP_SLACK_MIB);
   }
 
   private double largestShardMib() {
+    return largestLogMib("__amqp_(?!definitions).*");
+  }
+
+  private double largestLogMib(String regex) {
     return SoakCluster.NODE_IDS.stream()
-            .flatMapToLong(id -> LeakCheckedResource.logSizes(cluster.directory(id), true))
+            .flatMapToLong(id -> LeakCheckedResource.logSizes(cluster.directory(id), regex))
             .max()
             .orElseThrow()
         / MIB;

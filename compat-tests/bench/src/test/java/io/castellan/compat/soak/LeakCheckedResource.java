@@ -56,7 +56,7 @@ enum LeakCheckedResource {
       case DIRECT_MEMORY -> directBytes(node) / MIB;
       case DESCRIPTORS -> countProcEntries(node, "fd");
       case THREADS -> countProcEntries(node, "task");
-      case LOG_SIZE -> logSizes(directory, false).sum() / MIB;
+      case LOG_SIZE -> logSizes(directory, "(?!__amqp_).*").sum() / MIB;
     };
   }
 
@@ -75,10 +75,10 @@ enum LeakCheckedResource {
     return Objects.requireNonNull(new File("/proc/" + node.pid(), directory).list()).length;
   }
 
-  /** Returns the bytes in each of a node's logs: those of the AMQP server, or the others. */
-  static LongStream logSizes(Path directory, boolean amqp) {
+  /** Returns the bytes in each of a node's logs whose name matches. */
+  static LongStream logSizes(Path directory, String regex) {
     return Arrays.stream(Objects.requireNonNull(directory.resolve("kafka").toFile().listFiles()))
-        .filter(log -> log.getName().startsWith("__amqp_") == amqp)
+        .filter(log -> log.getName().matches(regex))
         .mapToLong(LeakCheckedResource::segmentBytes);
   }
 

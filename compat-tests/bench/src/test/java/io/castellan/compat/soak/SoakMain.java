@@ -144,8 +144,7 @@ final class SoakMain {
       SoakClientWorkload workload = workloads.get(i);
       long completed = before[i];
       // Do not require progress from consumers, because some of them pause on purpose. A history of
-      // MQTT
-      // or STOMP has its own deadline. Only check that they have not failed.
+      // MQTT or STOMP has its own deadline. Only check that they have not failed.
       workload.await(
           "to make progress",
           () ->
