@@ -38,6 +38,8 @@ record EmbeddedAmqp(String uri, String managementUrl, Map<String, String> plugin
         String web = "web_" + protocol;
         int tcpPort = ports.take();
         int webPort = ports.take();
+        keys.remove(protocol + ".listeners.tcp");
+        keys.remove(web + ".tcp.listener");
         keys.put(protocol + ".listeners.tcp.default", Integer.toString(tcpPort));
         keys.put(web + ".tcp.port", Integer.toString(webPort));
         pluginUris.put(protocol, "tcp://" + HOST + ":" + tcpPort);

@@ -484,8 +484,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
           amqpConfig,
           key,
           value,
-          key.matches(
-              "((mqtt|stomp)\\.)?listeners\\.tcp(\\.default)?|(management|web_mqtt|web_stomp)\\.tcp\\.port"));
+          key.matches("listeners\\.tcp(\\.default)?|management\\.tcp\\.port"));
       return amqp();
     }
 

@@ -56,8 +56,11 @@ class EmbeddedAmqpTest {
   }
 
   @Test
-  void unknownKeyIsNamed() {
-    var builder = EmbeddedCastellan.builder().amqpConfig("hearbeat", "5");
+  void unknownKeyIsNamedButAPluginsPortIsAccepted() {
+    var builder =
+        EmbeddedCastellan.builder()
+            .amqpConfig("mqtt.listeners.tcp.default", "1883")
+            .amqpConfig("hearbeat", "5");
 
     String message =
         String.valueOf(assertThrows(IllegalArgumentException.class, builder::start).getMessage());
