@@ -21,11 +21,11 @@ record StompRoundTrip(QueueListener listener, @Nullable String vhost) implements
   }
 
   private void exchange(Socket socket, String name) throws IOException {
-    String host = vhost == null ? "" : "host:" + vhost + "\n";
+    String host = vhost == null ? "" : "host:" + escape(vhost) + "\n";
     call(
         socket,
         "CONNECT\naccept-version:1.2\n%slogin:%s\npasscode:%s\n\n"
-            .formatted(host, listener.user(), listener.password()),
+            .formatted(host, escape(listener.user()), escape(listener.password())),
         "CONNECTED");
     call(
         socket,
@@ -36,6 +36,11 @@ record StompRoundTrip(QueueListener listener, @Nullable String vhost) implements
         call(socket, "SEND\ndestination:/amq/queue/%1$s\n\n%1$s".formatted(name), "MESSAGE");
     call(socket, "DISCONNECT\nreceipt:2\n\n", "RECEIPT");
     RoundTrip.requireMessage(name, message.getBytes(UTF_8));
+  }
+
+  /** Like RabbitMQ, the server also unescapes the headers of CONNECT. */
+  private static String escape(String value) {
+    return value.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r");
   }
 
   /** Sends a frame, and returns the body of the response. */

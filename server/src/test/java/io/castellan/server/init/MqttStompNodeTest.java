@@ -67,10 +67,11 @@ class MqttStompNodeTest {
             Stream.of("Kafka: ok.*", "MQTT: ok.*", "STOMP: ok.*"),
             smokeTest(stomp, option).out().lines());
       }
-      CommandRun refused = smokeTest(stomp, "--vhost=missing");
+      CommandRun refused = smokeTest(stomp, "--vhost=missing\\c");
       assertEquals(1, refused.exitCode());
       assertLinesMatch(
-          Stream.of("Kafka: ok.*", "MQTT: FAILED.*REFUSED.*--vhost.*", "STOMP: FAILED.*missing.*"),
+          Stream.of(
+              "Kafka: ok.*", "MQTT: FAILED.*REFUSED.*--vhost.*", "STOMP: FAILED.*missing\\\\+c.*"),
           refused.out().lines());
     }
   }
