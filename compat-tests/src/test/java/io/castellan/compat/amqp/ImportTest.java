@@ -148,6 +148,9 @@ class ImportTest {
     String will = "queues/" + source.name() + "/mqtt-will-device";
     Await.until("the will", () -> rabbit.http("GET", will, "").status() == 200);
     Messages.awaitReady(old, "mqtt-will-device", 1);
+    old.queueDeclare("mqtt-will-events", true, false, false, null);
+    Messages.publish(old, "", "mqtt-will-events", Messages.properties().build(), "own");
+    Messages.awaitReady(old, "mqtt-will-events", 1);
     MqttClient online = oldClient("online");
     online.connect(mqttLogin());
     online.subscribe("other", 0);
@@ -157,7 +160,7 @@ class ImportTest {
     online.disconnect();
     online.close();
 
-    assertSays(3, "Imported 1 messages", result);
+    assertSays(3, "Imported 2 messages", result);
     assertSays(3, "retained messages are not imported", result);
     assertSays(3, "delayed will", result);
     assertSays(3, "it is exclusive to a client's connection", result);

@@ -24,7 +24,7 @@ record SourceInventory(ImportOptions options, ImportApiClient api) {
     for (JsonNode item :
         list(
             "queues",
-            "disable_stats=true&enable_queue_totals=true&columns=vhost,name,type,exclusive,messages")) {
+            "disable_stats=true&enable_queue_totals=true&columns=vhost,name,type,exclusive,arguments,messages")) {
       SourceQueue queue =
           new SourceQueue(
               item.path("vhost").asText(),
@@ -32,7 +32,9 @@ record SourceInventory(ImportOptions options, ImportApiClient api) {
               item.path("type").asText(),
               // The queue of an MQTT client's QoS 0 messages is exclusive, and does not say so.
               item.path("exclusive").asBoolean()
-                  || item.path("type").asText().matches("MQTT QoS 0|rabbit_mqtt_qos0_queue"));
+                  || item.path("type").asText().matches("MQTT QoS 0|rabbit_mqtt_qos0_queue"),
+              item.path("name").asText().startsWith("mqtt-will-")
+                  && item.path("arguments").has("x-dead-letter-routing-key"));
       if (options.queues.matcher(queue.name()).matches()) {
         totals.put(queue, item.path("messages").asLong(UNKNOWN));
       }

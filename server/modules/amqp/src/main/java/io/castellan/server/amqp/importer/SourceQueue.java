@@ -1,14 +1,13 @@
 package io.castellan.server.amqp.importer;
 
-/** A queue in RabbitMQ. */
-record SourceQueue(String vhost, String name, String type, boolean exclusive) {
+/**
+ * A queue in RabbitMQ.
+ *
+ * @param isWill whether it holds a delayed will, which only a reconnect to RabbitMQ cancels
+ */
+record SourceQueue(String vhost, String name, String type, boolean exclusive, boolean isWill) {
   boolean isStream() {
     return type.equals("stream");
-  }
-
-  /** Returns whether it holds a delayed will, which only a reconnect to RabbitMQ cancels. */
-  boolean isWill() {
-    return name.startsWith("mqtt-will-");
   }
 
   boolean isQuorum() {
