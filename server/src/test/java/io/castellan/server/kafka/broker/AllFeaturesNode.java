@@ -21,7 +21,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** A KRaft node with the console, AMQP, tiered storage and the schema registry. */
+/** A KRaft node with the console, AMQP, MQTT, tiered storage and the schema registry. */
 public final class AllFeaturesNode implements AutoCloseable {
   private final String bootstrap = "127.0.0.1:" + FreePorts.free();
   private final int consolePort = FreePorts.free();
@@ -36,6 +36,8 @@ public final class AllFeaturesNode implements AutoCloseable {
             dir.resolve("rabbitmq.conf"),
             List.of(
                 "castellan.default_ip = 127.0.0.1",
+                "mqtt.listeners.tcp = none",
+                "web_mqtt.tcp.listener = none",
                 "listeners.tcp.1 = " + FreePorts.free(),
                 "management.tcp.port = 0",
                 "prometheus.return_per_object_metrics = true"));
@@ -48,6 +50,7 @@ public final class AllFeaturesNode implements AutoCloseable {
     config.put("castellan.console.listener", "127.0.0.1:" + consolePort);
     config.put("castellan.schema.registry.listener", "127.0.0.1:" + FreePorts.free());
     config.put("castellan.amqp.enable", "true");
+    config.put("castellan.mqtt.enable", "true");
     config.put("castellan.amqp.config.file", amqp.toString());
     node = Node.start(KraftConfig.of(config));
   }
