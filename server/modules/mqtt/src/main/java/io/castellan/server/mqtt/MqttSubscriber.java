@@ -7,6 +7,7 @@ import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.broker.Topology;
 import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.broker.VhostAccess.Right;
+import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.frontend.ClientSocket;
 import io.netty.handler.codec.mqtt.MqttProperties;
@@ -245,9 +246,19 @@ final class MqttSubscriber {
                 session.id.queueName(qos), durable, !durable, false, arguments),
             client.exclusives)
         .thenCompose(
-            declared ->
-                CompletableFuture.allOf(
-                    deliveries.consume(declared.queue(), qos),
-                    durable && client.isOpen() ? session.saveQueues() : completedFuture(null)));
+            declared -> {
+              if (durable && !client.isOpen()) {
+                // The declaration may have outlasted the session. If not, the fence refuses this.
+                client
+                    .broker
+                    .catalog()
+                    .submit(
+                        new Change.Fenced(
+                            session.id.key(), 0, List.of(declared.queue().key()), List.of()));
+              }
+              return CompletableFuture.allOf(
+                  deliveries.consume(declared.queue(), qos),
+                  durable && client.isOpen() ? session.saveQueues() : completedFuture(null));
+            });
   }
 }

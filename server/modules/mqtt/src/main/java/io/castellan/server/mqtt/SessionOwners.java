@@ -159,7 +159,8 @@ final class SessionOwners {
     // A client whose queue was deleted must learn that it has to subscribe again.
     return queues.stream().allMatch(Queue::durable)
         && (last == null
-            ? !queues.isEmpty()
+            ? queues.stream()
+                .anyMatch(queue -> !broker.definitions().bindingsTo(queue.key()).isEmpty())
             : last.endsAtMs() > nowMs
                 && queues.stream().map(Queue::id).toList().containsAll(last.queues()));
   }

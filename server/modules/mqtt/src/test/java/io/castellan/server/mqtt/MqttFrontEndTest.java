@@ -255,6 +255,14 @@ class MqttFrontEndTest {
   }
 
   @Test
+  void aQueueWithoutSubscriptionsIsNoSession() throws Exception {
+    try (var amqp = cluster.connect(0)) {
+      amqp.createChannel().queueDeclare("mqtt-subscription-dqos1", true, false, false, null);
+    }
+    assertFalse(open(0).connect(session("d", 100)));
+  }
+
+  @Test
   void topicPermissionsHoldForRetainedMessagesAndWills() throws Exception {
     guest().publish("a/secret", "1", true);
     guest().publish("b", "2", true);

@@ -7,6 +7,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
+import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.amqp.protocol.ShortString;
 import io.castellan.amqp.protocol.Utf8;
 import io.castellan.server.amqp.broker.Topology;
@@ -37,6 +38,7 @@ import java.util.function.Function;
 final class StompQueues {
   private static final String PREFIX = "stomp-subscription-";
   private static final int DECLARED_BYTES = 64;
+  private static final long ABANDONED_MS = 1000;
 
   private static final List<String> TEXT_ARGUMENTS =
       List.of("x-dead-letter-exchange", "x-dead-letter-routing-key", "x-max-age", "x-queue-type");
@@ -107,7 +109,8 @@ final class StompQueues {
     }
     checkTopic(destination);
     String name = subscriptionName(destination, frame);
-    boolean isNew = access.definitions().queue(access.vhost(), name) == null;
+    Queue before = access.definitions().queue(access.vhost(), name);
+    long startMs = client.nowMs();
     Binding binding =
         new Binding(
             access.vhost(),
@@ -121,13 +124,28 @@ final class StompQueues {
             queue ->
                 completedFuture(name)
                     .thenApply(this::readable)
+                    .thenRun(() -> checkWanted(startMs))
                     .thenCompose(checked -> topology.bind(access, binding, true, client.exclusives))
                     .thenCompose(bound -> consume.apply(queue))
                     .exceptionallyCompose(
                         failure ->
-                            isNew && queue.type() == QueueType.CLASSIC
+                            (before == null || before.id() != queue.id())
+                                    && queue.type() == QueueType.CLASSIC
+                                    && (queue.autoDelete()
+                                        || access.definitions().bindingsTo(queue.key()).isEmpty())
                                 ? discard(name, failure)
                                 : failedFuture(failure)));
+  }
+
+  /**
+   * A declaration may outlast a partition. Its client has then gone on through another node, and
+   * may have ended the subscription, whose queue would fill for ever if it came back.
+   */
+  private void checkWanted(long startMs) {
+    if (!client.isOpen() && client.nowMs() - startMs > ABANDONED_MS) {
+      throw new AmqpException(
+          ReplyCode.CONNECTION_FORCED, "the client did not wait for its subscription");
+    }
   }
 
   /** RabbitMQ checks a {@code /topic} before it declares, and leaves the code out of the text. */

@@ -19,6 +19,7 @@ import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.MemoryLog;
 import io.castellan.server.amqp.broker.Alarms;
 import io.castellan.server.amqp.config.Plugins;
+import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.frontend.ClientKind;
@@ -40,6 +41,7 @@ import java.util.Random;
 import java.util.Scanner;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -291,6 +293,33 @@ class StompFaultsTest {
     } finally {
       log.release();
     }
+  }
+
+  @Test
+  void subscriptionThatOutlastsItsClientLeavesNoQueue() throws Exception {
+    CompletableFuture<Boolean> deleted = new CompletableFuture<>();
+    server
+        .broker()
+        .catalog()
+        .listen(
+            (old, now) -> {
+              if (old instanceof Definition.Queue queue && queue.name().equals("late")) {
+                deleted.complete(true);
+              }
+            });
+    MemoryLog log = cluster.log("__amqp_definitions", 0);
+    log.hold();
+    try {
+      connect()
+          .send(
+              "SUBSCRIBE id:1 destination:/topic/late durable:true auto-delete:false x-queue-name:late")
+          .close();
+      Await.strictly(() -> server.connections().describe().get().size() == 1);
+      cluster.skip(2000);
+    } finally {
+      log.release();
+    }
+    Await.strictly(deleted::isDone);
   }
 
   @Test
