@@ -272,6 +272,9 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
             new MqttSubscriber(context, deliveries),
             deliveries,
             new Qos0Limit(context));
+    if (client.output.isOpen()) {
+      session.onAccepted();
+    }
     client.setHeartbeats(1500L * checked.keepAliveSeconds(), 0);
     context.reply(checked.accept(session.isResumed(), front.config, maxPacketBytes()));
     log.info(

@@ -52,6 +52,7 @@ final class MqttSession {
   private final boolean resumed;
   private final CompletableFuture<Void> released = new CompletableFuture<>();
   private SessionRecord record;
+  private boolean accepted;
 
   /**
    * Prepares a claim.
@@ -86,6 +87,11 @@ final class MqttSession {
 
   boolean isResumed() {
     return resumed;
+  }
+
+  /** Notes that the client has been sent its CONNACK. */
+  void onAccepted() {
+    accepted = true;
   }
 
   boolean isPersistent() {
@@ -273,12 +279,16 @@ final class MqttSession {
             });
   }
 
-  /** Publishers that make up an id each time must not fill the table with empty sessions. */
+  /**
+   * Publishers that make up an id each time must not fill the table with empty sessions. Nor is a
+   * new one kept whose client never heard of it, and would take it for its earlier one.
+   */
   private boolean isDispensable() {
     return record.will() == null
         && contents().isEmpty()
         && !writer.hasWrites()
-        && broker.definitions().table(id.vhost(), SessionId.TABLE).size() > MAX_EMPTY_SESSIONS;
+        && (!(resumed || accepted)
+            || broker.definitions().table(id.vhost(), SessionId.TABLE).size() > MAX_EMPTY_SESSIONS);
   }
 
   private void forget() {

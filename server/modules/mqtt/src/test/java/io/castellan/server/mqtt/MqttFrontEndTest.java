@@ -263,6 +263,18 @@ class MqttFrontEndTest {
   }
 
   @Test
+  void aLoginThatOutlastsItsClientLeavesNoSession() throws Exception {
+    MemoryLog log = cluster.log("__amqp_definitions", 0);
+    log.hold();
+    MqttPeer gone = open(0);
+    gone.send(session("d", 100).build());
+    gone.endOutput();
+    gone.awaitClose();
+    log.release();
+    assertFalse(open(0).connect(session("d", 100)));
+  }
+
+  @Test
   void topicPermissionsHoldForRetainedMessagesAndWills() throws Exception {
     guest().publish("a/secret", "1", true);
     guest().publish("b", "2", true);
