@@ -47,6 +47,10 @@ import org.slf4j.LoggerFactory;
 final class MqttDeliveries {
   private static final Logger log = LoggerFactory.getLogger(MqttDeliveries.class);
   private static final int MAX_PACKET_ID = 65_535;
+
+  /** A prime, so that steps reach every id, and far from the ids of the next messages. */
+  private static final int ID_STEP = 25_013;
+
   private static final int IN_FLIGHT_BYTES = 200;
   private static final long RETRY_MS = 200;
 
@@ -236,6 +240,19 @@ final class MqttDeliveries {
     context.reply(MqttPackets.ack(MqttMessageType.PUBREL, packetId, reason));
   }
 
+  /**
+   * Two messages in flight may have the same id, above all after the queue has changed its leader.
+   * With QoS 2 the later one must wait for it. With QoS 1 it takes another, because a client may
+   * acknowledge only once it has a whole batch.
+   */
+  private int packetId(long messageId, int qos) {
+    int id = 1 + Math.floorMod(messageId, MAX_PACKET_ID);
+    while (qos == 1 && inFlight.size() < window && inFlight.containsKey(id)) {
+      id = 1 + (id - 1 + ID_STEP) % MAX_PACKET_ID;
+    }
+    return id;
+  }
+
   private void hold(int packetId, InFlight delivery) {
     inFlight.put(packetId, delivery);
     client.input.keep(IN_FLIGHT_BYTES, false);
@@ -363,7 +380,7 @@ final class MqttDeliveries {
 
     private boolean send(QueueClient.Delivery delivery, Publication message, List<Integer> ids) {
       long messageId = delivery.receipt().messageId();
-      int packetId = 1 + Math.floorMod(messageId, MAX_PACKET_ID);
+      int packetId = packetId(messageId, message.qos());
       boolean acked = message.qos() > 0;
       if (acked && (inFlight.size() >= window || inFlight.containsKey(packetId))) {
         return false;

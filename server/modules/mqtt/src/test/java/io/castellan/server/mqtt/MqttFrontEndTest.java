@@ -12,6 +12,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -272,6 +273,22 @@ class MqttFrontEndTest {
     gone.awaitClose();
     log.release();
     assertFalse(open(0).connect(session("d", 100)));
+  }
+
+  @Test
+  @Tag("slow")
+  void aPacketIdInUseDoesNotHoldUpAMessage() throws Exception {
+    MqttPeer reader = guest().subscribe("t", 1);
+    MqttPeer writer = guest();
+    writer.publish("t", "held", false);
+    int held = reader.delivery().variableHeader().packetId();
+    byte[] filler = writer.encode(message("t", "", 0).build());
+    writer.send(new String(filler, UTF_8).repeat(65_534).getBytes(UTF_8));
+    writer.publish("t", "next", false);
+    for (int i = 0; i < 65_534; i++) {
+      reader.delivery().release();
+    }
+    assertNotEquals(held, reader.delivery().variableHeader().packetId());
   }
 
   @Test
