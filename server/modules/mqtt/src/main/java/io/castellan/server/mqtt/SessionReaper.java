@@ -76,7 +76,7 @@ final class SessionReaper {
         .forEach(state -> check(state.key()));
   }
 
-  /** Sets the timer for a state anew. Runs on any thread. */
+  /** Reschedules the timer of a state. Runs on any thread. */
   void check(Definition.Key key) {
     worker
         .loop()
