@@ -7,7 +7,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
-import io.castellan.compat.zk.ZkEnsembleProcesses;
+import io.castellan.compat.zk.ZkEnsemble;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,15 +44,11 @@ class BrokerAndZkFailoverTest {
   void losesNoAcknowledgedRecords(
       CastellanApacheServerCombination layout, @TempDir Path directory) {
     CompatibilityMatrix.sample(layout == CastellanApacheServerCombination.ALL_CASTELLAN);
-    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory)) {
       layout.start(ensemble, ensemble.ids());
-      String connect =
-          ensemble.ports().stream()
-              .map(port -> "127.0.0.1:" + port)
-              .collect(Collectors.joining(","));
       try (MixedApacheCastellanKafkaCluster cluster =
           new MixedApacheCastellanKafkaCluster(
-              directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_2_7_2)) {
+              directory, ensemble.connect(), BROKER_CONFIG, ApacheRelease.KAFKA_2_7_2)) {
         Map<Integer, ServerProcess> brokers = new TreeMap<>();
         for (int id = 0; id < BROKERS; id++) {
           brokers.put(id, layout.start(cluster, id));

@@ -2,10 +2,8 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.zk.ZkEnsembleProcesses;
-import java.util.HashMap;
+import io.castellan.compat.zk.ZkEnsemble;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,10 +24,8 @@ enum CastellanApacheServerCombination {
     this.broker = broker;
   }
 
-  void start(ZkEnsembleProcesses ensemble, List<Integer> ids) {
-    Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-    ids.forEach(id -> releases.put(id, zooKeeper));
-    ensemble.start(releases);
+  void start(ZkEnsemble ensemble, List<Integer> ids) {
+    ensemble.start(ids, zooKeeper);
   }
 
   ServerProcess start(MixedApacheCastellanKafkaCluster cluster, int id) {

@@ -6,13 +6,12 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
-import io.castellan.compat.zk.ZkEnsembleProcesses;
+import io.castellan.compat.zk.ZkEnsemble;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,15 +52,11 @@ class ZooKeeperQuorumLossTest {
   @MethodSource("layouts")
   void brokersKeepServingAndRecoverAfterQuorumLoss(
       CastellanApacheServerCombination layout, @TempDir Path directory) {
-    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory)) {
       layout.start(ensemble, ensemble.ids());
-      String connect =
-          ensemble.ports().stream()
-              .map(port -> "127.0.0.1:" + port)
-              .collect(Collectors.joining(","));
       try (MixedApacheCastellanKafkaCluster cluster =
           new MixedApacheCastellanKafkaCluster(
-              directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
+              directory, ensemble.connect(), BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
         List<ServerProcess> brokers =
             IntStream.range(0, BROKERS).mapToObj(id -> layout.start(cluster, id)).toList();
         cluster.createFullyReplicatedTopic("t", PARTITIONS);
@@ -99,7 +94,7 @@ class ZooKeeperQuorumLossTest {
   }
 
   /** Returns the ids of the leader and one follower. */
-  private static List<Integer> majority(ZkEnsembleProcesses ensemble) {
+  private static List<Integer> majority(ZkEnsemble ensemble) {
     int leader = ensemble.awaitLeader();
     return List.of(leader, leader % ensemble.ids().size() + 1);
   }
@@ -117,7 +112,7 @@ class ZooKeeperQuorumLossTest {
    * fully replicated topic.
    */
   private static void assertClusterHealthy(
-      MixedApacheCastellanKafkaCluster cluster, ZkEnsembleProcesses ensemble, String topic) {
+      MixedApacheCastellanKafkaCluster cluster, ZkEnsemble ensemble, String topic) {
     ensemble.awaitLeader();
     cluster.awaitInSync("t", BROKERS, PARTITIONS);
     for (int id = 0; id < BROKERS; id++) {

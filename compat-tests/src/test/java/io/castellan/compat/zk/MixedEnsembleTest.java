@@ -16,7 +16,6 @@ import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -63,11 +62,10 @@ class MixedEnsembleTest {
   @MethodSource("releases")
   void mixedEnsembleLosesNoWriteWhenFollowerObserverOrLeaderIsKilled(
       ApacheRelease release, @TempDir Path directory) throws Exception {
-    try (ZkEnsembleProcesses ensemble =
-        new ZkEnsembleProcesses(directory, 3, 1, "preAllocSize=1024")) {
-      ensemble.start(releasesById(1, null, 2, release));
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory, 3, 1, "preAllocSize=1024")) {
+      ensemble.start(1, null, 2, release);
       ensemble.awaitLeader(2); // the Apache ZooKeeper server becomes the leader
-      ensemble.start(releasesById(3, null, 4, null));
+      ensemble.startCastellan(3, 4);
       ensemble.awaitLeader(2);
       try (ZkConsistencyWorkload load =
           new ZkConsistencyWorkload(ensemble.ports(), CLIENTS, PAUSE_MICROS)) {
@@ -118,7 +116,7 @@ class MixedEnsembleTest {
   }
 
   private static void restart(
-      ZkEnsembleProcesses ensemble,
+      ZkEnsemble ensemble,
       ZkConsistencyWorkload load,
       int id,
       @Nullable ApacheRelease release,
@@ -155,8 +153,8 @@ class MixedEnsembleTest {
    * rejoins, the new leader sends it a TRUNC. The rounds repeat until each implementation has sent
    * a TRUNC to the other.
    */
-  private static void assertTruncWorksInBothDirections(
-      ZkEnsembleProcesses ensemble, ApacheRelease release) throws IOException {
+  private static void assertTruncWorksInBothDirections(ZkEnsemble ensemble, ApacheRelease release)
+      throws IOException {
     boolean castellanTruncated = false;
     boolean apacheTruncated = false;
     for (int round = 0; !castellanTruncated || !apacheTruncated; round++) {
@@ -175,11 +173,11 @@ class MixedEnsembleTest {
     }
   }
 
-  private static boolean hasLogLine(ZkEnsembleProcesses ensemble, int id, String text) {
+  private static boolean hasLogLine(ZkEnsemble ensemble, int id, String text) {
     return ensemble.server(id).output().contains(text);
   }
 
-  private static void logUncommittedWrite(ZkEnsembleProcesses ensemble, int leader, String path)
+  private static void logUncommittedWrite(ZkEnsemble ensemble, int leader, String path)
       throws IOException {
     try (ReconnectingZkSession session = new ReconnectingZkSession((int) TIMEOUT.toMillis())) {
       session.connect(ensemble.port(leader));
@@ -203,23 +201,8 @@ class MixedEnsembleTest {
     }
   }
 
-  private static Map<Integer, @Nullable ApacheRelease> releasesById(
-      int id, @Nullable ApacheRelease release) {
-    Map<Integer, @Nullable ApacheRelease> servers = new HashMap<>();
-    servers.put(id, release);
-    return servers;
-  }
-
-  private static Map<Integer, @Nullable ApacheRelease> releasesById(
-      int id, @Nullable ApacheRelease release, int other, @Nullable ApacheRelease otherRelease) {
-    Map<Integer, @Nullable ApacheRelease> servers = releasesById(id, release);
-    servers.put(other, otherRelease);
-    return servers;
-  }
-
   /** Compares the client-visible contents of all servers. */
-  private static void assertSameTrees(ZkEnsembleProcesses ensemble, ApacheRelease release)
-      throws Exception {
+  private static void assertSameTrees(ZkEnsemble ensemble, ApacheRelease release) throws Exception {
     Map<Integer, String> dumps = new TreeMap<>();
     for (int id = 1; id <= 4; id++) {
       int port = ensemble.port(id);

@@ -32,7 +32,7 @@ class ObserverMasterCompatTest {
   @ValueSource(booleans = {true, false})
   void observerSyncsFromObserverMasterWhenOneIsCastellanAndOtherIsApache(
       boolean castellanObserves, @TempDir Path directory) throws IOException {
-    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 1)) {
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory, 3, 1)) {
       ensemble.startCastellan(2, 3);
       ensemble.awaitLeader(3);
       // Set observerMasterPort only for the servers started from here on. All servers share one IP

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Concurrently;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
@@ -22,7 +23,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,14 +92,11 @@ class QuorumMBeansCompatTest {
   private static void collect(
       Path directory, int apacheId, MonitoringOutput apache, MonitoringOutput castellan)
       throws Exception {
-    try (ZkEnsembleProcesses ensemble =
-        new ZkEnsembleProcesses(
+    try (ZkEnsemble ensemble =
+        new ZkEnsemble(
             directory, 2, 1, "admin.enableServer=true", "admin.serverAddress=127.0.0.1")) {
-      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-      releases.put(1, apacheId == 1 ? APACHE_RELEASE : null);
-      releases.put(2, apacheId == 2 ? APACHE_RELEASE : null);
-      releases.put(3, null);
-      ensemble.start(releases);
+      Concurrently.start(
+          ensemble.ids(), id -> ensemble.start(id, id == apacheId ? APACHE_RELEASE : null));
       ensemble.awaitLeader(2);
       ensemble.write(1, "/written-", 1);
       for (int id = 1; id <= 2; id++) {

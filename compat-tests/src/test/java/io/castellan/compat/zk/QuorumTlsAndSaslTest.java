@@ -3,6 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.Concurrently;
 import io.castellan.compat.harness.EmbeddedKdc;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
@@ -10,11 +11,9 @@ import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -57,9 +56,9 @@ class QuorumTlsAndSaslTest {
         "serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory");
   }
 
-  private static ZkEnsembleProcesses newEnsemble(Path directory) throws IOException {
+  private static ZkEnsemble newEnsemble(Path directory) throws IOException {
     SelfSignedKeyStore.generate(directory, "member").writePem();
-    ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory);
+    ZkEnsemble ensemble = new ZkEnsemble(directory);
     ensemble.useJaasFile(
         Files.writeString(
             directory.resolve("jaas.conf"),
@@ -77,12 +76,9 @@ class QuorumTlsAndSaslTest {
 
   @Test
   void mixedEnsembleFormsQuorumWithTlsAndSasl(@TempDir Path directory) throws IOException {
-    try (ZkEnsembleProcesses ensemble = newEnsemble(directory)) {
+    try (ZkEnsemble ensemble = newEnsemble(directory)) {
       ensemble.configure(configLines(directory, UpgradeStep.REQUIRES));
-      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-      releases.put(1, null);
-      releases.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
-      ensemble.start(releases);
+      ensemble.start(1, null, 2, ApacheRelease.ZOOKEEPER_3_9_6);
       ensemble.awaitLeader(2);
       ensemble.write(1, "/apache-leads-", WRITES);
       ensemble.startCastellan(3);
@@ -97,28 +93,25 @@ class QuorumTlsAndSaslTest {
   @Test
   @FullMatrix
   void enablesTlsAndSaslWithRollingRestarts(@TempDir Path directory) throws IOException {
-    Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-    releases.put(1, null);
-    releases.put(2, ApacheRelease.ZOOKEEPER_3_5_7);
-    releases.put(3, ApacheRelease.ZOOKEEPER_3_9_6);
-    try (ZkEnsembleProcesses ensemble = newEnsemble(directory)) {
+    // Castellan runs server 1.
+    Map<Integer, ApacheRelease> releases =
+        Map.of(2, ApacheRelease.ZOOKEEPER_3_5_7, 3, ApacheRelease.ZOOKEEPER_3_9_6);
+    try (ZkEnsemble ensemble = newEnsemble(directory)) {
       ensemble.configure(configLines(directory, UpgradeStep.UNDERSTANDS));
-      ensemble.start(releases);
+      Concurrently.start(ensemble.ids(), id -> ensemble.start(id, releases.get(id)));
       ensemble.awaitLeader();
       ensemble.write(1, "/plain-", WRITES);
       for (UpgradeStep step : new UpgradeStep[] {UpgradeStep.USES, UpgradeStep.REQUIRES}) {
         ensemble.configure(configLines(directory, step));
-        for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
+        for (int id = 1; id <= ZkEnsemble.COUNT; id++) {
           ensemble.kill(id);
-          Map<Integer, @Nullable ApacheRelease> next = new HashMap<>();
-          next.put(id, releases.get(id));
           ensemble.awaitLeader();
-          ensemble.start(next);
+          ensemble.start(id, releases.get(id));
           ensemble.awaitLeader();
           ensemble.write(id, "/" + step + "-" + id + "-", WRITES);
         }
       }
-      for (int id = 2; id <= ZkEnsembleProcesses.COUNT; id++) {
+      for (int id = 2; id <= ZkEnsemble.COUNT; id++) {
         assertEquals(sorted(ensemble.tree(1)), sorted(ensemble.tree(id)));
       }
     }
@@ -127,11 +120,8 @@ class QuorumTlsAndSaslTest {
   @Test
   @FullMatrix
   void peersAuthenticateWithKerberos(@TempDir Path directory) throws Exception {
-    Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-    releases.put(1, null);
-    releases.put(2, ApacheRelease.ZOOKEEPER_3_9_6);
     try (EmbeddedKdc kdc = new EmbeddedKdc(Files.createDirectory(directory.resolve("kdc")));
-        ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
+        ZkEnsemble ensemble = new ZkEnsemble(directory)) {
       String login = kdc.createJaasLogin("zkquorum/127.0.0.1");
       ensemble.useJaasFile(
           Files.writeString(
@@ -144,7 +134,7 @@ class QuorumTlsAndSaslTest {
               "quorum.auth.learnerRequireSasl=true",
               "quorum.auth.serverRequireSasl=true",
               "quorum.auth.kerberos.servicePrincipal=zkquorum/_HOST"));
-      ensemble.start(releases);
+      ensemble.start(1, null, 2, ApacheRelease.ZOOKEEPER_3_9_6);
       ensemble.awaitLeader(2);
       ensemble.write(1, "/apache-leads-", WRITES);
       ensemble.startCastellan(3);

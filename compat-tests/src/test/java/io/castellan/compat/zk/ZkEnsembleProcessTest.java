@@ -15,13 +15,10 @@ import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,14 +32,14 @@ class ZkEnsembleProcessTest {
 
   @Test
   void ensembleKeepsServingAfterLeaderIsKilled(@TempDir Path directory) {
-    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory);
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory);
         ApacheCliToolRunner shell =
             new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6).withSharedClassLoader()) {
       ensemble.startCastellan(1, 2);
       ensemble.awaitLeader(2);
       ensemble.startCastellan(3);
       ensemble.awaitLeader(2);
-      for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
+      for (int id = 1; id <= ZkEnsemble.COUNT; id++) {
         cli(shell, ensemble.port(id), "create", "/shell-" + id, "data");
       }
       ensemble.write(3, "/before-", WRITES);
@@ -64,7 +61,7 @@ class ZkEnsembleProcessTest {
    */
   @Test
   void clientSessionSurvivesLeaderKill(@TempDir Path directory) throws Exception {
-    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory);
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory);
         ApacheCliToolRunner clients =
             ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
       ensemble.startCastellan(1, 2, 3);
@@ -110,24 +107,21 @@ class ZkEnsembleProcessTest {
   @MethodSource("apacheReleases")
   void ensembleReplicatesWritesUnderApacheLeaderAndUnderCastellanLeader(
       ApacheRelease release, @TempDir Path directory) {
-    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {
-      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-      releases.put(1, null);
-      releases.put(2, release);
-      ensemble.start(releases);
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory)) {
+      ensemble.start(1, null, 2, release);
       ensemble.awaitLeader(2); // the Apache ZooKeeper server becomes the leader
       ensemble.startCastellan(3);
       ensemble.awaitLeader(2);
-      for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
+      for (int id = 1; id <= ZkEnsemble.COUNT; id++) {
         ensemble.write(id, "/apache-leads-" + id + "-", WRITES);
       }
       assertSameTrees(ensemble);
       ensemble.kill(2);
       ensemble.awaitLeader(3); // a Castellan server becomes the leader
       ensemble.write(1, "/castellan-leads-", WRITES);
-      ensemble.start(Map.of(2, release));
+      ensemble.start(2, release);
       ensemble.awaitLeader(3);
-      for (int id = 1; id <= ZkEnsembleProcesses.COUNT; id++) {
+      for (int id = 1; id <= ZkEnsemble.COUNT; id++) {
         ensemble.write(id, "/apache-follows-" + id + "-", WRITES);
       }
       assertSameTrees(ensemble);
@@ -139,9 +133,9 @@ class ZkEnsembleProcessTest {
     }
   }
 
-  private static void assertSameTrees(ZkEnsembleProcesses ensemble) {
+  private static void assertSameTrees(ZkEnsemble ensemble) {
     String tree = ensemble.tree(1);
-    for (int id = 2; id <= ZkEnsembleProcesses.COUNT; id++) {
+    for (int id = 2; id <= ZkEnsemble.COUNT; id++) {
       assertEquals(sorted(tree), sorted(ensemble.tree(id)), "server " + id);
     }
   }

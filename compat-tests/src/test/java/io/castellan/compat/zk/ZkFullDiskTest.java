@@ -65,8 +65,7 @@ class ZkFullDiskTest {
    */
   @Test
   void ensembleSurvivesLeaderWithFullDisk(@TempDir Path directory) {
-    try (ZkEnsembleProcesses ensemble =
-        new ZkEnsembleProcesses(directory, 3, 0, "preAllocSize=16")) {
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory, 3, 0, "preAllocSize=16")) {
       ensemble.startCastellan(1, 2, 3);
       int leader = ensemble.awaitLeader();
       try (ZkConsistencyWorkload load = new ZkConsistencyWorkload(ensemble.ports(), CLIENTS, 0)) {

@@ -17,7 +17,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -95,8 +94,8 @@ class ZkHealthCheckCompatTest {
   @Test
   void aMemberFindsOutWhetherApachesServersCanDoWithoutIt() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("can-stop");
-        ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(workspace.directory("ensemble"))) {
-      ensemble.start(Map.of(1, ApacheRelease.ZOOKEEPER_3_4_14, 3, ApacheRelease.ZOOKEEPER_3_9_6));
+        ZkEnsemble ensemble = new ZkEnsemble(workspace.directory("ensemble"))) {
+      ensemble.start(1, ApacheRelease.ZOOKEEPER_3_4_14, 3, ApacheRelease.ZOOKEEPER_3_9_6);
       ensemble.awaitLeader(3);
       int console = FreePorts.free();
       ensemble.configure(
@@ -124,12 +123,8 @@ class ZkHealthCheckCompatTest {
   @Test
   void leaderWithoutQuorumReportsNotServing() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("health");
-        ZkEnsembleProcesses ensemble =
-            new ZkEnsembleProcesses(workspace.directory("ensemble"), 2, 0, CONFIG)) {
-      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-      releases.put(1, null);
-      releases.put(2, null);
-      ensemble.start(releases);
+        ZkEnsemble ensemble = new ZkEnsemble(workspace.directory("ensemble"), 2, 0, CONFIG)) {
+      ensemble.startCastellan(1, 2);
       ensemble.awaitLeader(2);
       assertTrue(
           ReadinessProbe.fourLetterWord(ensemble.port(2), "mntr")
@@ -169,13 +164,9 @@ class ZkHealthCheckCompatTest {
   private Map<String, String> observe(@Nullable ApacheRelease release) throws Exception {
     Map<String, String> results = new TreeMap<>();
     try (TempServerDirectories workspace = new TempServerDirectories("health");
-        ZkEnsembleProcesses ensemble =
-            new ZkEnsembleProcesses(workspace.directory("ensemble"), 2, 1, CONFIG)) {
+        ZkEnsemble ensemble = new ZkEnsemble(workspace.directory("ensemble"), 2, 1, CONFIG)) {
       ensemble.addJvmOptions("-Dreadonlymode.enabled=true");
-      Map<Integer, @Nullable ApacheRelease> voters = new HashMap<>();
-      voters.put(1, release);
-      voters.put(2, release);
-      ensemble.start(voters);
+      ensemble.start(1, release, 2, release);
       ensemble.addJvmOptions("-Dreadonlymode.enabled=false");
       ensemble.start(3, release);
       ensemble.awaitLeader(2);
@@ -192,8 +183,7 @@ class ZkHealthCheckCompatTest {
     return results;
   }
 
-  private void record(
-      String state, ZkEnsembleProcesses ensemble, int id, Map<String, String> results)
+  private void record(String state, ZkEnsemble ensemble, int id, Map<String, String> results)
       throws IOException, InterruptedException {
     for (String word : WORDS) {
       String text = ReadinessProbe.fourLetterWord(ensemble.port(id), word);
@@ -217,7 +207,7 @@ class ZkHealthCheckCompatTest {
     }
   }
 
-  private HttpResponse<String> command(ZkEnsembleProcesses ensemble, int id, String command)
+  private HttpResponse<String> command(ZkEnsemble ensemble, int id, String command)
       throws IOException, InterruptedException {
     URI uri = URI.create("http://127.0.0.1:" + ensemble.adminPort(id) + "/commands/" + command);
     return http.send(

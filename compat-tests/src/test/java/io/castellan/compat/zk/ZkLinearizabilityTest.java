@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.history.ZkConsistencyWorkload;
+import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -40,16 +42,17 @@ class ZkLinearizabilityTest {
   @Test
   void writesAreLinearizableUnderKillsPartitionsAndPauses(@TempDir Path directory) {
     long untilNanos = System.nanoTime() + FULL_RUN_DURATION.toNanos();
-    try (NetworkPartitionTestEnsemble ensemble =
-        new NetworkPartitionTestEnsemble(directory, SERVERS)) {
-      ensemble.startAll();
+    try (ZkEnsemble ensemble =
+        new ZkEnsemble(directory, SERVERS, 0, "tickTime=500", "syncLimit=4")) {
+      ZkLinks links = ensemble.proxyEveryLink();
+      ensemble.start(ensemble.ids(), null);
       try (ZkConsistencyWorkload load =
-          new ZkConsistencyWorkload(ensemble.clientPorts(), CLIENTS, PAUSE_MICROS)) {
+          new ZkConsistencyWorkload(ensemble.ports(), CLIENTS, PAUSE_MICROS)) {
         load.awaitProgress(PROGRESS);
         int faults = 0;
         do {
           for (Fault fault : Fault.values()) {
-            inject(fault, ensemble, load);
+            inject(fault, ensemble, links, load);
             load.awaitProgress(PROGRESS);
             faults++;
           }
@@ -61,36 +64,46 @@ class ZkLinearizabilityTest {
     }
   }
 
-  private void inject(
-      Fault fault, NetworkPartitionTestEnsemble ensemble, ZkConsistencyWorkload load) {
-    int leader = ensemble.awaitLeader();
+  private void inject(Fault fault, ZkEnsemble ensemble, ZkLinks links, ZkConsistencyWorkload load) {
+    int leader = awaitOnlyLeader(ensemble);
     switch (fault) {
       case LEADER_PARTITIONED -> {
         // The isolated leader keeps serving for a while, and its responses must still be correct.
-        ensemble.isolate(List.of(leader));
+        links.isolate(List.of(leader));
         load.awaitProgress(PROGRESS);
-        ensemble.healAll();
+        links.restore();
       }
       case LEADER_PAUSED -> {
         // While the leader is paused, writes stall until syncLimit passes and the followers elect a
         // new leader. The old leader is then resumed. It still believes that it is the leader, and
         // it has unanswered requests.
-        ensemble.pause(leader);
+        ensemble.server(leader).pause();
         load.awaitProgress(PROGRESS);
-        ensemble.resume(leader);
+        ensemble.server(leader).resume();
       }
       case ONE_KILLED -> {
         int id = 1 + random.nextInt(SERVERS);
         ensemble.kill(id);
         load.awaitProgress(PROGRESS);
-        ensemble.start(id);
+        ensemble.startCastellan(id);
       }
       case ALL_KILLED -> {
-        for (int id = 1; id <= SERVERS; id++) {
-          ensemble.kill(id);
-        }
-        ensemble.startAll();
+        ensemble.ids().forEach(ensemble::kill);
+        ensemble.start(ensemble.ids(), null);
       }
     }
+  }
+
+  private static int awaitOnlyLeader(ZkEnsemble ensemble) {
+    List<Integer> leaders = new ArrayList<>();
+    Await.until(
+        "exactly one leader",
+        Duration.ofSeconds(60),
+        () -> {
+          leaders.clear();
+          leaders.addAll(ensemble.leaders());
+          return leaders.size() == 1;
+        });
+    return leaders.get(0);
   }
 }

@@ -26,9 +26,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -224,13 +222,9 @@ class ZkNullFieldsCompatTest {
   private static void assertForwardedWrites(
       @Nullable ApacheRelease follower, @Nullable ApacheRelease leader) throws IOException {
     try (TempServerDirectories workspace = new TempServerDirectories("null-quorum");
-        ZkEnsembleProcesses ensemble =
-            new ZkEnsembleProcesses(
-                workspace.directory("ensemble"), 2, 0, CONFIG.toArray(String[]::new))) {
-      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-      releases.put(1, follower);
-      releases.put(2, leader);
-      ensemble.start(releases);
+        ZkEnsemble ensemble =
+            new ZkEnsemble(workspace.directory("ensemble"), 2, 0, CONFIG.toArray(String[]::new))) {
+      ensemble.start(1, follower, 2, leader);
       ensemble.awaitLeader(2);
       List<String> results = run(ensemble.port(1), ZkNullRequestFieldCases.writes());
       assertSameLines(withoutZxids(writes), withoutZxids(results), "writes");

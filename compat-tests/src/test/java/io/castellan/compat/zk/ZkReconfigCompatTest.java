@@ -8,15 +8,15 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,35 +27,50 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Reconfigures running ensembles with Apache ZooKeeper's zkCli.sh. */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkReconfigCompatTest {
+  private static final List<String> CONFIG =
+      List.of(
+          "# by hand",
+          "tickTime=500",
+          "initLimit=40",
+          "syncLimit=20",
+          "clientPortAddress=127.0.0.1",
+          "reconfigEnabled=true",
+          "standaloneEnabled=false",
+          "skipACL=yes",
+          "admin.enableServer=false",
+          "4lw.commands.whitelist=*");
+
   @Test
   void growsFromThreeToFiveServersAndShrinksAgain(@TempDir Path directory) throws IOException {
-    try (ReconfigurableEnsemble ensemble = new ReconfigurableEnsemble(directory);
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory, 5, 0);
         ApacheCliToolRunner shell =
             new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6).withSharedClassLoader()) {
-      ensemble.startCastellan(List.of(2, 3), 1, 2, 3);
+      writeConfigs(ensemble);
+      ensemble.startCastellan(2, 3);
       ensemble.awaitMode(3, "leader");
-      ensemble.startCastellan(List.of(1), 1, 2, 3);
+      ensemble.startCastellan(1);
       assertTrue(cli(shell, ensemble, 1, "config").contains("version=100000000"));
-      ensemble.startCastellan(List.of(4), 1, 2, 3, 4);
+      ensemble.startCastellan(4);
       ensemble.awaitMode(4, "follower");
-      String grown = cli(shell, ensemble, 1, "reconfig", "-add", ensemble.line(4));
+      String grown = cli(shell, ensemble, 1, "reconfig", "-add", line(ensemble, 4));
       assertTrue(grown.contains("Committed new configuration:"), grown);
-      assertTrue(grown.contains(ensemble.line(4)), grown);
-      ensemble.startCastellan(List.of(5), 1, 2, 3, 4, 5);
+      assertTrue(grown.contains(line(ensemble, 4)), grown);
+      ensemble.startCastellan(5);
       ensemble.awaitMode(5, "follower");
-      cli(shell, ensemble, 5, "reconfig", "-add", ensemble.line(5));
-      cli(shell, ensemble, 5, "reconfig", "-add", ensemble.withOtherPorts(4));
+      cli(shell, ensemble, 5, "reconfig", "-add", line(ensemble, 5));
+      ensemble.changePorts(4);
+      cli(shell, ensemble, 5, "reconfig", "-add", line(ensemble, 4));
       ensemble.awaitMode(4, "follower"); // server 4 rejoins on its new ports
       ensemble.kill(1);
       ensemble.kill(2);
       cli(shell, ensemble, 4, "create", "/three-of-five", "x");
-      String three = ensemble.line(3) + "," + ensemble.line(4) + "," + ensemble.line(5);
+      String three = line(ensemble, 3) + "," + line(ensemble, 4) + "," + line(ensemble, 5);
       String shrunk = cli(shell, ensemble, 4, "reconfig", "-members", three);
       assertTrue(!shrunk.contains("server.1=") && shrunk.contains("server.5="), shrunk);
       ensemble.kill(5);
       cli(shell, ensemble, 3, "create", "/two-of-three", "x");
       Path file = directory.resolve("two.cfg");
-      Files.writeString(file, ensemble.line(3) + "\n" + ensemble.line(4) + "\n");
+      Files.writeString(file, line(ensemble, 3) + "\n" + line(ensemble, 4) + "\n");
       String two = cli(shell, ensemble, 3, "reconfig", "-file", file.toString());
       assertTrue(!two.contains("server.5=") && two.contains("server.4="), two);
       assertTrue(cli(shell, ensemble, 4, "ls", "/").contains("three-of-five, two-of-three"));
@@ -63,7 +78,7 @@ class ZkReconfigCompatTest {
       ensemble.kill(3);
       // Restart server 3. It must reach server 4 on the ports that an earlier reconfig assigned to
       // server 4.
-      ensemble.startCastellan(List.of(3));
+      ensemble.startCastellan(3);
       cli(shell, ensemble, 3, "create", "/two-of-two", "x");
     }
   }
@@ -86,27 +101,28 @@ class ZkReconfigCompatTest {
   @MethodSource("mixed")
   void reconfiguresMixedCastellanAndApacheEnsemble(
       ApacheRelease release, boolean castellanLeads, @TempDir Path directory) throws IOException {
-    try (ReconfigurableEnsemble ensemble = new ReconfigurableEnsemble(directory);
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory, 5, 0);
         ApacheCliToolRunner shell =
             new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_9_6).withSharedClassLoader()) {
-      Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
-      releases.put(2, null);
-      releases.put(3, castellanLeads ? null : release);
-      ensemble.start(releases, 1, 2, 3);
+      writeConfigs(ensemble);
+      ensemble.start(2, null, 3, castellanLeads ? null : release);
       ensemble.awaitMode(3, "leader");
-      ensemble.start(Map.of(1, release), 1, 2, 3);
-      Map<Integer, @Nullable ApacheRelease> joining = new HashMap<>();
-      joining.put(4, castellanLeads ? release : null);
-      ensemble.start(joining, 1, 2, 3, 4);
+      ensemble.start(1, release);
+      ensemble.start(4, castellanLeads ? release : null);
       ensemble.awaitMode(4, "follower");
-      cli(shell, ensemble, 2, "reconfig", "-add", ensemble.line(4));
-      String observer = ensemble.line(1).replace("participant", "observer");
+      cli(shell, ensemble, 2, "reconfig", "-add", line(ensemble, 4));
+      String observer = line(ensemble, 1).replace("participant", "observer");
       cli(shell, ensemble, 2, "reconfig", "-add", observer);
       ensemble.awaitMode(1, "observer");
       cli(shell, ensemble, 4, "create", "/before", "x");
-      long epoch = ensemble.epoch(3);
+      long epoch = epoch(ensemble, 3);
       cli(shell, ensemble, 2, "reconfig", "-remove", "3");
-      ensemble.awaitLeaderAfter(epoch);
+      for (int id : List.of(1, 2, 3, 4)) {
+        Await.until(
+            "server " + id + " to rejoin",
+            Duration.ofSeconds(40),
+            () -> epoch(ensemble, id) > epoch && !ensemble.mode(id).isEmpty());
+      }
       // the removed leader stays connected as a non-voting follower
       ensemble.awaitMode(3, "follower");
       cli(shell, ensemble, 1, "create", "/after", "x");
@@ -119,8 +135,28 @@ class ZkReconfigCompatTest {
     }
   }
 
+  /** Lists servers 1 to 3 in the first zoo.cfg of each server, and any others up to its own id. */
+  private static void writeConfigs(ZkEnsemble ensemble) {
+    for (int id : ensemble.ids()) {
+      List<String> config = new ArrayList<>(CONFIG);
+      for (int member = 1; member <= Math.max(3, id); member++) {
+        config.add(line(ensemble, member));
+      }
+      ensemble.writeOwnConfig(id, config);
+    }
+  }
+
+  private static String line(ZkEnsemble ensemble, int id) {
+    return ensemble.line(id) + ":participant;127.0.0.1:" + ensemble.port(id);
+  }
+
+  /** Returns the epoch of the last leader with which a server has synchronized. */
+  private static long epoch(ZkEnsemble ensemble, int id) throws IOException {
+    return Long.parseLong(Files.readString(ensemble.logs(id).resolve("currentEpoch")).strip());
+  }
+
   private static String cli(
-      ApacheCliToolRunner shell, ReconfigurableEnsemble ensemble, int id, String... command) {
+      ApacheCliToolRunner shell, ZkEnsemble ensemble, int id, String... command) {
     String[] arguments =
         Stream.concat(Stream.of("-server", "127.0.0.1:" + ensemble.port(id)), Stream.of(command))
             .toArray(String[]::new);

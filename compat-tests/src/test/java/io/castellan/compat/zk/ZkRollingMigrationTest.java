@@ -14,10 +14,8 @@ import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -49,18 +47,16 @@ class ZkRollingMigrationTest {
   void rollingMigrationAndRollbackLoseNoWriteOrSession(@TempDir Path directory) {
     int brokerPort = FreePorts.free();
     String bootstrap = "127.0.0.1:" + brokerPort;
-    try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 0)) {
-      Map<Integer, @Nullable ApacheRelease> all = new HashMap<>();
-      ensemble.ids().forEach(id -> all.put(id, APACHE_RELEASE));
-      ensemble.start(all);
+    try (ZkEnsemble ensemble = new ZkEnsemble(directory, 3, 0)) {
+      ensemble.start(ensemble.ids(), APACHE_RELEASE);
       ensemble.awaitLeader();
-      String connect =
-          ensemble.ports().stream()
-              .map(port -> "127.0.0.1:" + port)
-              .collect(Collectors.joining(","));
+
       try (ServerProcess broker =
               ApacheServerLauncher.kafka(
-                  ApacheRelease.KAFKA_3_4_1, ensemble.serverDirectory(0), brokerPort, connect);
+                  ApacheRelease.KAFKA_3_4_1,
+                  ensemble.serverDirectory(0),
+                  brokerPort,
+                  ensemble.connect());
           ZkConsistencyWorkload load =
               new ZkConsistencyWorkload(ensemble.ports(), CLIENTS, PAUSE_MICROS)) {
         String registration = registration(ensemble);
@@ -82,10 +78,7 @@ class ZkRollingMigrationTest {
   }
 
   private static void replaceServer(
-      ZkEnsembleProcesses ensemble,
-      ZkConsistencyWorkload load,
-      int id,
-      @Nullable ApacheRelease next) {
+      ZkEnsemble ensemble, ZkConsistencyWorkload load, int id, @Nullable ApacheRelease next) {
     ensemble.stop(id);
     load.awaitProgress(PROGRESS);
     ensemble.start(id, next);
@@ -94,7 +87,7 @@ class ZkRollingMigrationTest {
   }
 
   /** Returns the broker's registration znode, including its czxid and ephemeral owner. */
-  private static String registration(ZkEnsembleProcesses ensemble) {
+  private static String registration(ZkEnsemble ensemble) {
     try (RawZkSession session = RawZkSession.open(ensemble.port(1))) {
       session.exchange(RawZkRequestFactory.sync("/"));
       String text =

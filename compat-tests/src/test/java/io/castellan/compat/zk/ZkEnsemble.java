@@ -4,6 +4,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.BlackholeProxy;
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.Concurrently;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
@@ -20,20 +21,22 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ensemble of server processes, each of which can be started as Apache ZooKeeper or as
- * Castellan.
+ * A ZooKeeper ensemble on 127.0.0.1. A server keeps its ports and its directory, whether Castellan
+ * or an Apache release runs it. A null release means Castellan.
  */
-public final class ZkEnsembleProcesses implements AutoCloseable {
+public final class ZkEnsemble implements AutoCloseable {
   static final int COUNT = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
@@ -41,19 +44,21 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
   private final List<String> lines = new ArrayList<>();
   private List<String> extraConfig = List.of();
   private List<String> jvmOptions = JavaCommandBuilder.LIGHTWEIGHT_OPTIONS;
-  private final List<Integer> clientPorts = new ArrayList<>();
-  private final List<Integer> quorumPorts = new ArrayList<>();
-  private final List<Integer> electionPorts = new ArrayList<>();
-  private final List<Integer> adminPorts = new ArrayList<>();
   private final int voters;
+  private final List<Ports> ports = new ArrayList<>();
+  private final Set<Integer> withOwnConfig = new HashSet<>();
+  private final Map<Integer, ServerProcess> running = new ConcurrentSkipListMap<>();
+  private final ZkLinks links = new ZkLinks();
+  private boolean proxyEveryLink;
 
-  /** The proxies through which all learners reach each server's quorum port. */
-  private final List<BlackholeProxy> proxies = new ArrayList<>();
-
-  private final Map<Integer, ServerProcess> running = new HashMap<>();
+  private record Ports(int client, int quorum, int election, int admin) {
+    static Ports free() {
+      return new Ports(FreePorts.free(), FreePorts.free(), FreePorts.free(), FreePorts.free());
+    }
+  }
 
   /** Creates an ensemble of three voters. */
-  public ZkEnsembleProcesses(Path directory) {
+  public ZkEnsemble(Path directory) {
     this(directory, COUNT, 0);
   }
 
@@ -62,17 +67,13 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
    *
    * @param extraLines additional zoo.cfg lines for every server
    */
-  ZkEnsembleProcesses(Path directory, int voters, int observers, String... extraLines) {
+  ZkEnsemble(Path directory, int voters, int observers, String... extraLines) {
     this.directory = directory;
     this.voters = voters;
     lines.addAll(List.of("initLimit=20", "syncLimit=10", "quorumListenOnAllIPs=false"));
     lines.addAll(List.of(extraLines));
     for (int id = 1; id <= voters + observers; id++) {
-      clientPorts.add(FreePorts.free());
-      quorumPorts.add(FreePorts.free());
-      electionPorts.add(FreePorts.free());
-      adminPorts.add(FreePorts.free());
-      proxies.add(new BlackholeProxy(quorumPorts.get(id - 1)));
+      ports.add(Ports.free());
     }
   }
 
@@ -96,32 +97,76 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     jvmOptions = Stream.concat(jvmOptions.stream(), Stream.of(options)).toList();
   }
 
+  /**
+   * Gives a server a zoo.cfg of only these lines, its {@code dataDir} and its client port. The
+   * server maintains that file from then on, as it must for a reconfig.
+   */
+  void writeOwnConfig(int id, List<String> ownLines) {
+    List<String> config = new ArrayList<>(ownLines);
+    config.add("dataDir=" + serverDirectory(id).resolve("data"));
+    config.add("clientPort=" + port(id));
+    ApacheServerLauncher.write(serverDirectory(id).resolve("zoo.cfg"), config);
+    withOwnConfig.add(id);
+  }
+
+  /**
+   * Puts proxies on the quorum and election links of each pair of servers, in place of the {@link
+   * #quorumProxy}, and returns them. Call it before the first start.
+   */
+  ZkLinks proxyEveryLink() {
+    proxyEveryLink = true;
+    return links;
+  }
+
+  /** Returns the proxy through which all learners reach a server's quorum port. */
+  BlackholeProxy quorumProxy(int id) {
+    return links.proxy(ZkLinks.ANY, id, ports.get(id - 1).quorum);
+  }
+
   int port(int id) {
-    return clientPorts.get(id - 1);
+    return ports.get(id - 1).client;
   }
 
   int adminPort(int id) {
-    return adminPorts.get(id - 1);
+    return ports.get(id - 1).admin;
   }
 
   /** Returns the client ports in server ID order. */
-  public List<Integer> ports() {
-    return List.copyOf(clientPorts);
+  List<Integer> ports() {
+    return ports.stream().map(Ports::client).toList();
   }
 
-  private String line(int viewerId, int id) {
+  /** Returns the connect string of all servers. */
+  public String connect() {
+    return ports().stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+  }
+
+  /** Chooses other ports for a server, which a reconfig must then announce. */
+  void changePorts(int id) {
+    ports.set(id - 1, Ports.free());
+  }
+
+  /** Returns a server's {@code server.N=host:quorumPort:electionPort}, without a proxy. */
+  String line(int id) {
+    return line(id, id);
+  }
+
+  private String line(int from, int to) {
+    int quorum = ports.get(to - 1).quorum;
+    int election = ports.get(to - 1).election;
+    if (from != to && proxyEveryLink) {
+      quorum = links.proxy(from, to, quorum).port();
+      election = links.proxy(from, to, election).port();
+    } else if (from != to) {
+      quorum = quorumProxy(to).port();
+    }
     return "server."
-        + id
+        + to
         + "=127.0.0.1:"
-        + (viewerId == id ? quorumPorts.get(id - 1) : quorumProxy(id).port())
+        + quorum
         + ":"
-        + electionPorts.get(id - 1)
-        + (id > voters ? ":observer" : "");
-  }
-
-  /** Returns the proxy in front of a server's quorum port. */
-  BlackholeProxy quorumProxy(int id) {
-    return proxies.get(id - 1);
+        + election
+        + (to > voters ? ":observer" : "");
   }
 
   /** Returns the process of a running server. */
@@ -129,33 +174,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     return Objects.requireNonNull(running.get(id), () -> "server " + id);
   }
 
-  /**
-   * Starts several servers concurrently, because none responds before a quorum is up.
-   *
-   * @param releases the release for each server ID; null for Castellan
-   */
-  public void start(Map<Integer, @Nullable ApacheRelease> releases) {
-    Map<Integer, CompletableFuture<ServerProcess>> starting = new HashMap<>();
-    releases.forEach(
-        (id, release) ->
-            starting.put(id, CompletableFuture.supplyAsync(() -> startServer(id, release))));
-    starting.forEach((id, server) -> running.put(id, server.join()));
-  }
-
-  /** Starts one server. A null release means Castellan. */
   void start(int id, @Nullable ApacheRelease release) {
-    running.put(id, startServer(id, release));
-  }
-
-  void startCastellan(int... ids) {
-    Map<Integer, @Nullable ApacheRelease> castellan = new HashMap<>();
-    for (int id : ids) {
-      castellan.put(id, null);
-    }
-    start(castellan);
-  }
-
-  private ServerProcess startServer(int id, @Nullable ApacheRelease release) {
     Path serverDir = serverDirectory(id);
     try {
       Path data = Files.createDirectories(serverDir.resolve("data"));
@@ -163,6 +182,43 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    running.put(
+        id,
+        withOwnConfig.contains(id)
+            ? launch(id, release, serverDir.resolve("zoo.cfg"))
+            : launch(id, release, config(id)));
+  }
+
+  /** Starts two servers together, because none responds before a quorum is up. */
+  void start(
+      int id, @Nullable ApacheRelease release, int other, @Nullable ApacheRelease otherRelease) {
+    Concurrently.start(
+        List.of(id, other), each -> start(each, each == id ? release : otherRelease));
+  }
+
+  /** Starts servers of one release together. */
+  public void start(List<Integer> ids, @Nullable ApacheRelease release) {
+    Concurrently.start(ids, id -> start(id, release));
+  }
+
+  void startCastellan(Integer... ids) {
+    start(List.of(ids), null);
+  }
+
+  private ServerProcess launch(int id, @Nullable ApacheRelease release, Path zooCfg) {
+    return release == null
+        ? CastellanProcessLauncher.zooKeeper(zooCfg, port(id), jvmOptions)
+        : ApacheServerLauncher.zooKeeper(release, zooCfg, port(id), jvmOptions);
+  }
+
+  private ServerProcess launch(int id, @Nullable ApacheRelease release, List<String> config) {
+    return release == null
+        ? CastellanProcessLauncher.zooKeeper(serverDirectory(id), port(id), config, jvmOptions)
+        : ApacheServerLauncher.zooKeeper(
+            release, serverDirectory(id), port(id), config, jvmOptions);
+  }
+
+  private List<String> config(int id) {
     List<String> config = new ArrayList<>(lines);
     ids().forEach(other -> config.add(line(id, other)));
     if (id > voters) {
@@ -173,9 +229,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     // the admin port is used only if the AdminServer is enabled
     config.add("admin.serverPort=" + adminPort(id));
     config.addAll(extraConfig);
-    return release == null
-        ? CastellanProcessLauncher.zooKeeper(serverDir, port(id), config, jvmOptions)
-        : ApacheServerLauncher.zooKeeper(release, serverDir, port(id), config, jvmOptions);
+    return config;
   }
 
   /**
@@ -206,7 +260,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
 
   /** Returns all server IDs. */
   public List<Integer> ids() {
-    return IntStream.rangeClosed(1, clientPorts.size()).boxed().toList();
+    return IntStream.rangeClosed(1, ports.size()).boxed().toList();
   }
 
   /** Stops a server gracefully, as an init script would. */
@@ -249,8 +303,12 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
         .orElseThrow(() -> new IllegalStateException("server " + id + " does not report " + name));
   }
 
+  void awaitMode(int id, String mode) {
+    Await.until("server " + id + " to be " + mode, TIMEOUT, () -> mode(id).equals(mode));
+  }
+
   void awaitLeader(int id) {
-    Await.until("server " + id + " to lead", TIMEOUT, () -> mode(id).equals("leader"));
+    awaitMode(id, "leader");
     for (int other : running.keySet()) {
       Await.until(
           "server " + other + " to follow or observe",
@@ -261,13 +319,15 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
 
   /** Waits until one server leads and all others follow or observe, and returns the leader's ID. */
   public int awaitLeader() {
-    Await.until(
-        "a leader to be elected",
-        TIMEOUT,
-        () -> running.keySet().stream().anyMatch(id -> isLeader(id)));
-    int leader = running.keySet().stream().filter(this::isLeader).findFirst().orElseThrow();
+    Await.until("a leader to be elected", TIMEOUT, () -> !leaders().isEmpty());
+    int leader = leaders().get(0);
     awaitLeader(leader);
     return leader;
+  }
+
+  /** Returns the servers that report to lead. One that was cut off or paused may still do so. */
+  List<Integer> leaders() {
+    return running.keySet().stream().filter(this::isLeader).toList();
   }
 
   private boolean isLeader(int id) {
@@ -298,7 +358,7 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
       Path newest =
           files
               .filter(file -> String.valueOf(file.getFileName()).startsWith("log."))
-              .max(Comparator.comparingLong(ZkEnsembleProcesses::zxid))
+              .max(Comparator.comparingLong(ZkEnsemble::zxid))
               .orElseThrow();
       return Files.readString(newest, StandardCharsets.ISO_8859_1).contains(text);
     }
@@ -323,6 +383,6 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
   public void close() {
     running.values().forEach(ServerProcess::kill);
     running.clear();
-    proxies.forEach(BlackholeProxy::close);
+    links.close();
   }
 }
