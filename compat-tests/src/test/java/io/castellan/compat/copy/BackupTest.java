@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.ServerProcess;
@@ -52,10 +52,10 @@ class BackupTest {
   }
 
   private void backUpAndRestore(String store, int brokers, int newBrokers) throws Exception {
-    try (KraftCluster cluster = CopyLoad.cluster(root.resolve("old"), brokers);
-        KraftCluster fresh = CopyLoad.cluster(root.resolve("new"), newBrokers);
+    try (KafkaCluster cluster = CopyLoad.cluster(root.resolve("old"), brokers);
+        KafkaCluster fresh = CopyLoad.cluster(root.resolve("new"), newBrokers);
         Admin admin = cluster.admin()) {
-      cluster.startAll(KraftServer.CASTELLAN);
+      cluster.startAll(KafkaServer.CASTELLAN);
       String backup = "backup --to " + store + " --bootstrap-server " + cluster.bootstrap();
       String restore = "restore --from " + store + " --bootstrap-server ";
       try (CopyLoad load = new CopyLoad(cluster.bootstrap(), brokers)) {
@@ -66,7 +66,7 @@ class BackupTest {
         load.speedUp();
         expect(backup, 0, "Backup 2 of");
         load.awaitMore();
-        fresh.startAll(KraftServer.CASTELLAN);
+        fresh.startAll(KafkaServer.CASTELLAN);
         fresh.everyBroker().awaitBrokers(newBrokers);
         for (int i = 0; i < 5; i++) {
           load.awaitMore();

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
 import java.nio.file.Path;
@@ -278,10 +278,10 @@ final class CopyLoad implements AutoCloseable {
     return entries;
   }
 
-  static KraftCluster cluster(Path directory, int brokers) {
-    List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
+  static KafkaCluster cluster(Path directory, int brokers) {
+    List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.add("log.cleaner.backoff.ms=500");
-    return new KraftCluster(directory, Voters.STATIC, config)
+    return new KafkaCluster(directory, Voters.STATIC, config)
         .add(Roles.COMBINED, 1)
         .add(Roles.BROKER, IntStream.rangeClosed(2, brokers).toArray());
   }

@@ -12,8 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
@@ -79,14 +79,14 @@ class MirrorTest {
                 "ssl.truststore.location="
                     + SelfSignedKeyStore.writeTrustStore(root.resolve("trust.p12"), keys),
                 "ssl.truststore.password=" + SelfSignedKeyStore.PASSWORD));
-    try (KraftCluster source = CopyLoad.cluster(root.resolve("source"), 2);
-        KraftCluster target = CopyLoad.cluster(root.resolve("target"), 2)) {
+    try (KafkaCluster source = CopyLoad.cluster(root.resolve("source"), 2);
+        KafkaCluster target = CopyLoad.cluster(root.resolve("target"), 2)) {
       String clusters =
           " --from %s --to %s --from-config %s --to-config %3$s"
               .formatted(secure(source, keys), secure(target, keys), config);
       source.allowError(APACHE_LEADER_CHANGE);
-      start(source, KraftServer.APACHE_4_4);
-      start(target, KraftServer.CASTELLAN);
+      start(source, KafkaServer.APACHE_4_4);
+      start(target, KafkaServer.CASTELLAN);
       try (CopyLoad load = new CopyLoad(source.bootstrap(), 2)) {
         // Nothing but reading, so that a write to the source would fail.
         allow(source, ResourceType.TOPIC, AclOperation.READ, AclOperation.DESCRIBE_CONFIGS);
@@ -134,7 +134,7 @@ class MirrorTest {
                 lines.get(0),
                 lines.get(1),
                 "broker.id=1");
-        KraftCluster target = CopyLoad.cluster(root.resolve("target"), 2);
+        KafkaCluster target = CopyLoad.cluster(root.resolve("target"), 2);
         Admin admin = CopyLoad.admin(first.bootstrap());
         CopyLoad load = new CopyLoad(first.bootstrap(), 2)) {
       List<String> formats = List.of("0.9.0", "0.10.2");
@@ -167,7 +167,7 @@ class MirrorTest {
             .all()
             .get();
       }
-      start(target, KraftServer.CASTELLAN);
+      start(target, KafkaServer.CASTELLAN);
       migrate(
           load,
           first.bootstrap(),
@@ -182,7 +182,7 @@ class MirrorTest {
     }
   }
 
-  private void migrate(CopyLoad load, String source, KraftCluster target, String clusters)
+  private void migrate(CopyLoad load, String source, KafkaCluster target, String clusters)
       throws Exception {
     for (String side : List.of(source, target.bootstrap())) {
       try (ServerProcess mirror = mirror(clusters)) {
@@ -215,9 +215,9 @@ class MirrorTest {
    * Apache Kafka leads half of the partitions, and the target hands out the producer ids that the
    * source has used.
    */
-  private static void swapBack(CopyLoad load, KraftCluster target) throws Exception {
+  private static void swapBack(CopyLoad load, KafkaCluster target) throws Exception {
     target.allowError(APACHE_LEADER_CHANGE);
-    target.swap(2, KraftServer.APACHE_4_4);
+    target.swap(2, KafkaServer.APACHE_4_4);
     changeLeaders(target.bootstrap());
     load.expectIn(target.bootstrap());
     try (var producer = CopyLoad.producer(target.bootstrap(), "none")) {
@@ -254,7 +254,7 @@ class MirrorTest {
     return CastellanProcessLauncher.startTool(root, ("mirror --interval 1" + options).split(" "));
   }
 
-  private static void awaitCopied(CopyLoad load, KraftCluster target, ServerProcess mirror)
+  private static void awaitCopied(CopyLoad load, KafkaCluster target, ServerProcess mirror)
       throws Exception {
     load.awaitMore();
     Set<CopyLoad.Entry> committed = load.committed(ORDERS);
@@ -310,13 +310,13 @@ class MirrorTest {
     }
   }
 
-  private static void start(KraftCluster cluster, KraftServer server) {
-    cluster.format(KraftServer.CASTELLAN);
+  private static void start(KafkaCluster cluster, KafkaServer server) {
+    cluster.format(KafkaServer.CASTELLAN);
     cluster.startAll(server);
   }
 
   /** Adds a listener with TLS and SASL, and returns its addresses. */
-  private static String secure(KraftCluster cluster, SelfSignedKeyStore keys) {
+  private static String secure(KafkaCluster cluster, SelfSignedKeyStore keys) {
     StringJoiner addresses = new StringJoiner(",");
     for (int id : cluster.brokers()) {
       addresses.add("127.0.0.1:" + cluster.addListener(id, "SASL_SSL"));
@@ -337,7 +337,7 @@ class MirrorTest {
     return addresses.toString();
   }
 
-  private static void allow(KraftCluster cluster, ResourceType type, AclOperation... operations)
+  private static void allow(KafkaCluster cluster, ResourceType type, AclOperation... operations)
       throws Exception {
     var pattern =
         new ResourcePattern(

@@ -116,7 +116,7 @@ public final class CastellanProcessLauncher {
     List<String> options = writeConfigs(directory, zooKeeperPort, kafkaPort, lines);
     if (MetadataMode.isKraft()) {
       return KraftStandIn.combined(
-          KraftServer.CASTELLAN,
+          KafkaServer.CASTELLAN,
           directory.resolve("kafka/server.properties"),
           kafkaPort,
           jvmOptions);

@@ -37,7 +37,7 @@ final class KraftStandIn {
     config.putAll(parse(lines));
     config.keySet().removeIf(key -> !key.contains("."));
     return start(
-        KraftServer.CASTELLAN,
+        KafkaServer.CASTELLAN,
         "controller",
         config,
         directory,
@@ -48,7 +48,7 @@ final class KraftStandIn {
   /** Starts a broker from the server.properties of ZooKeeper mode, which it rewrites. */
   static ServerProcess broker(Path properties, int port, List<String> jvmOptions) {
     return start(
-        KraftServer.CASTELLAN,
+        KafkaServer.CASTELLAN,
         "broker",
         read(properties),
         properties.resolveSibling(""),
@@ -58,7 +58,7 @@ final class KraftStandIn {
 
   /** Starts a node in place of both a broker and its ZooKeeper server. */
   static ServerProcess combined(
-      KraftServer server, Path properties, int port, List<String> jvmOptions) {
+      KafkaServer server, Path properties, int port, List<String> jvmOptions) {
     return start(
         server,
         "broker,controller",
@@ -69,7 +69,7 @@ final class KraftStandIn {
   }
 
   private static ServerProcess start(
-      KraftServer server,
+      KafkaServer server,
       String roles,
       Map<String, String> config,
       Path directory,
@@ -86,11 +86,11 @@ final class KraftStandIn {
         .noneMatch(logDir -> Files.exists(Path.of(logDir, "meta.properties")))) {
       List<String> format =
           new ArrayList<>(
-              List.of("format", "-t", KraftCluster.CLUSTER_ID, "-c", properties.toString()));
+              List.of("format", "-t", KafkaCluster.CLUSTER_ID, "-c", properties.toString()));
       if (release != null) {
         format.add("--release-version=" + release);
       }
-      if (server == KraftServer.CASTELLAN) {
+      if (server == KafkaServer.CASTELLAN) {
         // As in a new ZooKeeper-mode cluster. The tests of version 2 upgrade to it.
         format.add("--feature=transaction.version=0");
       }

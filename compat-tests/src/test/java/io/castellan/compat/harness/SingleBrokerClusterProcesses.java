@@ -83,8 +83,8 @@ public record SingleBrokerClusterProcesses(
               kafkaPort,
               "127.0.0.1:" + zooKeeperPort,
               brokerLines);
-      KraftServer server =
-          kafkaRelease.isAtLeast(4, 0) ? KraftServer.APACHE_4_4 : KraftServer.APACHE_3_9;
+      KafkaServer server =
+          kafkaRelease.isAtLeast(4, 0) ? KafkaServer.APACHE_4_4 : KafkaServer.APACHE_3_9;
       ServerProcess node = KraftStandIn.combined(server, properties, kafkaPort, kafkaJvm);
       return new SingleBrokerClusterProcesses(
           node, node, zooKeeperPort, kafkaPort, node.startTime());

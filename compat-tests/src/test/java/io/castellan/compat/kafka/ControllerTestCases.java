@@ -15,7 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KraftCluster;
+import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
 import java.nio.file.Path;
@@ -101,7 +101,7 @@ final class ControllerTestCases {
           "\\{\"type\":\"(REMOVE_)?(TOPIC|PARTITION|CONFIG|ACCESS_CONTROL_ENTRY|CLIENT_QUOTA"
               + "|FEATURE_LEVEL)_RECORD\".*");
 
-  private final KraftCluster cluster;
+  private final KafkaCluster cluster;
   private final ApacheCliToolRunner tools;
   private final Admin admin;
   private final Admin controller;
@@ -110,7 +110,7 @@ final class ControllerTestCases {
   private int barriers;
 
   private ControllerTestCases(
-      KraftCluster cluster, ApacheCliToolRunner tools, Admin admin, Admin controller, Admin user) {
+      KafkaCluster cluster, ApacheCliToolRunner tools, Admin admin, Admin controller, Admin user) {
     this.cluster = cluster;
     this.tools = tools;
     this.admin = admin;
@@ -119,7 +119,7 @@ final class ControllerTestCases {
   }
 
   /** Returns the transcript, in which each case starts with a line "? NAME". */
-  static String run(KraftCluster cluster, int scramPort, ApacheCliToolRunner tools)
+  static String run(KafkaCluster cluster, int scramPort, ApacheCliToolRunner tools)
       throws Exception {
     try (Admin admin = cluster.admin();
         Admin controller =

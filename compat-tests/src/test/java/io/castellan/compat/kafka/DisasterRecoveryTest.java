@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
@@ -119,13 +119,13 @@ class DisasterRecoveryTest {
     }
     Files.write(
         root.resolve("prod/node-1/server.properties"),
-        KraftCluster.LIGHTWEIGHT_CONFIG,
+        KafkaCluster.LIGHTWEIGHT_CONFIG,
         StandardOpenOption.APPEND);
   }
 
   private void startNode(Closer running) {
     ServerProcess node =
-        KraftServer.CASTELLAN.start(
+        KafkaServer.CASTELLAN.start(
             root.resolve("prod/node-1/server.properties"),
             () -> {
               new Socket(InetAddress.getLoopbackAddress(), registryPort).close();

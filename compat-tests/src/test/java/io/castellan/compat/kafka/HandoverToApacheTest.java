@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
@@ -66,15 +66,15 @@ class HandoverToApacheTest {
   @ParameterizedTest
   @ValueSource(strings = {"3.6", "4.1"})
   void inKraftMode(String metadataVersion) throws Exception {
-    try (KraftCluster cluster =
-        new KraftCluster(directory, KraftCluster.Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)) {
-      cluster.add(KraftCluster.Roles.COMBINED, 1).add(KraftCluster.Roles.BROKER, 2);
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)) {
+      cluster.add(KafkaCluster.Roles.COMBINED, 1).add(KafkaCluster.Roles.BROKER, 2);
       cluster.allowError(EXPECTED_ERRORS);
       // A new node asks for the cluster id, in a request that needs 3.7.
       cluster.allowError("DESCRIBE_CLUSTER.*\\n.*Direct-to-controller");
-      cluster.format(KraftServer.CASTELLAN, "--release-version", metadataVersion);
-      cluster.start(KraftServer.APACHE_4_4, 1);
-      cluster.start(KraftServer.CASTELLAN, 2);
+      cluster.format(KafkaServer.CASTELLAN, "--release-version", metadataVersion);
+      cluster.start(KafkaServer.APACHE_4_4, 1);
+      cluster.start(KafkaServer.CASTELLAN, 2);
       assertHandsOverAndReturns(cluster.process(2), cluster.port(1));
     }
   }

@@ -11,8 +11,8 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
@@ -197,7 +197,7 @@ class HarmlessOperationsTest {
     private void start(int id, String role, String listener, ReadinessProbe ready)
         throws IOException {
       Path volume = Files.createDirectories(volumes().get(id));
-      List<String> lines = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
+      List<String> lines = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
       lines.addAll(
           List.of(
               "node.id=" + id,
@@ -215,12 +215,12 @@ class HarmlessOperationsTest {
                   "format",
                   "--ignore-formatted",
                   "-t",
-                  KraftCluster.CLUSTER_ID,
+                  KafkaCluster.CLUSTER_ID,
                   "-c",
                   file.toString()),
               System.out,
               System.err));
-      KraftServer server = original ? KraftServer.APACHE_4_4 : KraftServer.CASTELLAN;
+      KafkaServer server = original ? KafkaServer.APACHE_4_4 : KafkaServer.CASTELLAN;
       processes.push(server.start(file, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
     }
   }

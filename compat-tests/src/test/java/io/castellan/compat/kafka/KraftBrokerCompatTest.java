@@ -14,10 +14,10 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.kafka.protocol.ApiKey;
@@ -62,8 +62,8 @@ class KraftBrokerCompatTest {
   private static final int APACHE = 3;
 
   private final TempServerDirectories workspace = new TempServerDirectories("apache-controller");
-  private final KraftCluster cluster =
-      new KraftCluster(workspace.directory("cluster"), Voters.STATIC, config())
+  private final KafkaCluster cluster =
+      new KafkaCluster(workspace.directory("cluster"), Voters.STATIC, config())
           .add(Roles.CONTROLLER, 1)
           .add(Roles.BROKER, CASTELLAN);
   private final List<Path> logDirs = List.of(workspace.directory("a"), workspace.directory("b"));
@@ -73,7 +73,7 @@ class KraftBrokerCompatTest {
       new ApacheCliToolRunner(ApacheRelease.TOOLS_4_4_0).withSharedClassLoader();
 
   private static List<String> config() {
-    List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
+    List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.addAll(ScramClients.SERVER_CONFIG);
     config.addAll(
         List.of(
@@ -105,9 +105,9 @@ class KraftBrokerCompatTest {
         "metadata.log.dir=" + workspace.directory("metadata"),
         "castellan.amqp.enable=true",
         "castellan.amqp.config.file=" + amqpConfig);
-    cluster.format(KraftServer.CASTELLAN);
-    cluster.start(KraftServer.APACHE_4_4, 1);
-    cluster.start(KraftServer.CASTELLAN, CASTELLAN);
+    cluster.format(KafkaServer.CASTELLAN);
+    cluster.start(KafkaServer.APACHE_4_4, 1);
+    cluster.start(KafkaServer.CASTELLAN, CASTELLAN);
   }
 
   @AfterAll
@@ -189,7 +189,7 @@ class KraftBrokerCompatTest {
       channel.basicPublish("", "jobs", MessageProperties.PERSISTENT_BASIC, body);
       channel.waitForConfirmsOrDie(TIMEOUT.toMillis());
     }
-    cluster.swap(CASTELLAN, KraftServer.CASTELLAN);
+    cluster.swap(CASTELLAN, KafkaServer.CASTELLAN);
     try (Connection connection = connectAmqp()) {
       assertArrayEquals(body, connection.createChannel().basicGet("jobs", true).getBody());
     }
@@ -213,8 +213,8 @@ class KraftBrokerCompatTest {
   @Test
   void onlyThePartitionsOfAFailedLogDirectoryMove() throws Exception {
     cluster.allowError(LogDirFailureParityTest.EXPECTED_LOG_ERRORS);
-    cluster.add(Roles.BROKER, APACHE).format(KraftServer.CASTELLAN);
-    cluster.start(KraftServer.APACHE_4_4, APACHE);
+    cluster.add(Roles.BROKER, APACHE).format(KafkaServer.CASTELLAN);
+    cluster.start(KafkaServer.APACHE_4_4, APACHE);
     // Apache's follower logs the error code with which a leader responds for a failed directory.
     cluster.process(APACHE).expectLogError("Error for partition t-0 .*\\n.*KafkaStorageException");
     List<Integer> replicas = List.of(CASTELLAN, APACHE);
@@ -241,7 +241,7 @@ class KraftBrokerCompatTest {
 
       cluster.stop(CASTELLAN);
       Files.move(gone, failing);
-      cluster.start(KraftServer.CASTELLAN, CASTELLAN);
+      cluster.start(KafkaServer.CASTELLAN, CASTELLAN);
       awaitPartitions("leader 3 ISR [2, 3]", "leader 3 ISR [2, 3]");
       producers.stopAndVerify();
     }

@@ -1,13 +1,13 @@
 package io.castellan.compat.kafka;
 
-import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
+import static io.castellan.compat.harness.KafkaServer.APACHE_4_4;
 
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.Recordings;
 import io.castellan.testing.CompatibilityMatrix;
@@ -46,7 +46,7 @@ class KraftControllerParityTest {
   @ParameterizedTest(name = "controller {0}, brokers {1}")
   @CsvSource({"CASTELLAN, CASTELLAN", "CASTELLAN, APACHE_4_4", "APACHE_4_4, CASTELLAN"})
   void outcomesMatchApacheKafka(
-      KraftServer controller, KraftServer brokers, @TempDir Path directory) throws Exception {
+      KafkaServer controller, KafkaServer brokers, @TempDir Path directory) throws Exception {
     CompatibilityMatrix.sample(controller == brokers);
     Recordings.assertMatch(
         "kafka/controller-4.4.0",
@@ -55,13 +55,13 @@ class KraftControllerParityTest {
         () -> transcript(directory, controller, brokers));
   }
 
-  private static String transcript(Path directory, KraftServer controller, KraftServer brokers)
+  private static String transcript(Path directory, KafkaServer controller, KafkaServer brokers)
       throws Exception {
-    List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
+    List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.addAll(ScramClients.SERVER_CONFIG);
     config.add("auto.leader.rebalance.enable=false");
-    try (KraftCluster cluster =
-        new KraftCluster(directory, Voters.DYNAMIC, config)
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, Voters.DYNAMIC, config)
             .add(Roles.CONTROLLER, 1)
             .add(Roles.BROKER, 2, 3)) {
       // Apache Kafka logs some of the requests that it rejects.
@@ -78,7 +78,7 @@ class KraftControllerParityTest {
         System.err.print(transcript);
       }
       cluster.stopAll();
-      return controller == KraftServer.CASTELLAN ? withApachesOutcomes(transcript) : transcript;
+      return controller == KafkaServer.CASTELLAN ? withApachesOutcomes(transcript) : transcript;
     }
   }
 

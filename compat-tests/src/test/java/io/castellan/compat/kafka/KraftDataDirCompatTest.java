@@ -4,10 +4,10 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -77,24 +77,24 @@ class KraftDataDirCompatTest {
     "CASTELLAN, CASTELLAN, APACHE_4_4, false, STATIC"
   })
   void eachServerContinuesWithWhatTheOtherStored(
-      KraftServer tool,
-      KraftServer first,
-      KraftServer second,
+      KafkaServer tool,
+      KafkaServer first,
+      KafkaServer second,
       boolean killed,
       Voters voters,
       @TempDir Path directory)
       throws Exception {
     CompatibilityMatrix.sample(killed);
-    try (KraftCluster cluster =
-        new KraftCluster(directory, voters, KraftCluster.LIGHTWEIGHT_CONFIG)
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, voters, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.COMBINED, NODE)) {
       int scramPort = cluster.addScramListener(NODE);
       cluster.configure(NODE, ScramClients.SERVER_CONFIG.toArray(String[]::new));
       cluster.configure(NODE, "broker.session.timeout.ms=4000");
       cluster.format(tool, ScramClients.addScram(FIRST_USER));
       cluster.start(first, NODE);
-      boolean kafka4 = tool != KraftServer.APACHE_3_9;
-      for (KraftServer next : List.of(second, first)) {
+      boolean kafka4 = tool != KafkaServer.APACHE_3_9;
+      for (KafkaServer next : List.of(second, first)) {
         String name = names.isEmpty() ? "first" : "second";
         KafkaProducer<Long, Long> producer = transactionalProducer(cluster, name);
         try {
@@ -119,7 +119,7 @@ class KraftDataDirCompatTest {
 
   /** Stores one of everything under the name, and leaves the producer in a transaction. */
   private void store(
-      KraftCluster cluster,
+      KafkaCluster cluster,
       int scramPort,
       KafkaProducer<Long, Long> producer,
       String name,
@@ -170,7 +170,7 @@ class KraftDataDirCompatTest {
   }
 
   /** Checks the records, the logins and the ACLs of everything that was stored so far. */
-  private void verify(KraftCluster cluster, int scramPort) throws Exception {
+  private void verify(KafkaCluster cluster, int scramPort) throws Exception {
     for (String name : names) {
       Await.until(
           "the committed records of " + name,
@@ -204,7 +204,7 @@ class KraftDataDirCompatTest {
   }
 
   /** Describes the stored state, in a form that does not depend on the server. */
-  private String describe(KraftCluster cluster) throws Exception {
+  private String describe(KafkaCluster cluster) throws Exception {
     Map<String, Collection<?>> state = new TreeMap<>();
     try (Admin admin = cluster.admin()) {
       state.put("cluster id", List.of(admin.describeCluster().clusterId().get()));
@@ -300,7 +300,7 @@ class KraftDataDirCompatTest {
         new AccessControlEntry("User:" + user, "*", AclOperation.READ, AclPermissionType.ALLOW));
   }
 
-  private static KafkaProducer<Long, Long> transactionalProducer(KraftCluster cluster, String id) {
+  private static KafkaProducer<Long, Long> transactionalProducer(KafkaCluster cluster, String id) {
     return new KafkaProducer<>(
         Map.of(
             "bootstrap.servers",
@@ -314,7 +314,7 @@ class KraftDataDirCompatTest {
   }
 
   /** Joins a group with the protocol, reads the topic's committed record and commits. */
-  private static void commitOffset(KraftCluster cluster, String topic, String protocol) {
+  private static void commitOffset(KafkaCluster cluster, String topic, String protocol) {
     try (KafkaConsumer<Long, Long> consumer =
         new KafkaConsumer<>(
             Map.of(

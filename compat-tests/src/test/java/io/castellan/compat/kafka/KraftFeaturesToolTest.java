@@ -10,10 +10,10 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
@@ -31,12 +31,12 @@ import org.junit.jupiter.api.io.TempDir;
 class KraftFeaturesToolTest {
   @Test
   void eachReleasePrintsTheSame(@TempDir Path directory) {
-    try (KraftCluster apache = cluster(directory.resolve("apache"));
-        KraftCluster castellan = cluster(directory.resolve("castellan"))) {
-      apache.format(KraftServer.APACHE_4_4);
-      apache.startAll(KraftServer.APACHE_4_4);
-      castellan.format(KraftServer.CASTELLAN);
-      castellan.startAll(KraftServer.CASTELLAN);
+    try (KafkaCluster apache = cluster(directory.resolve("apache"));
+        KafkaCluster castellan = cluster(directory.resolve("castellan"))) {
+      apache.format(KafkaServer.APACHE_4_4);
+      apache.startAll(KafkaServer.APACHE_4_4);
+      castellan.format(KafkaServer.CASTELLAN);
+      castellan.startAll(KafkaServer.CASTELLAN);
       for (ApacheRelease release : List.of(KAFKA_2_7_2, KAFKA_3_4_1, KAFKA_3_9_2, KAFKA_4_4_0)) {
         try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
           CliTranscriptAssertions.assertEqual(
@@ -46,12 +46,12 @@ class KraftFeaturesToolTest {
     }
   }
 
-  private static KraftCluster cluster(Path directory) {
-    return new KraftCluster(directory, Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
+  private static KafkaCluster cluster(Path directory) {
+    return new KafkaCluster(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
         .add(Roles.COMBINED, 1);
   }
 
-  private static String transcript(ApacheCliToolRunner tools, KraftCluster cluster) {
+  private static String transcript(ApacheCliToolRunner tools, KafkaCluster cluster) {
     var recorder = new KafkaCliTranscriptRecorder(tools, cluster.bootstrap(), "");
     String describe = tools.release().isAtLeast(3, 3) ? "describe" : "--describe";
     // Leaves out the epoch, which is the offset that the metadata log has reached.

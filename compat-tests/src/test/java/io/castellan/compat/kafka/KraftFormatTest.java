@@ -4,10 +4,10 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
@@ -34,12 +34,12 @@ class KraftFormatTest {
     "APACHE_4_4, STATIC, 3.7, 19"
   })
   void apacheKafkaStartsWithTheFormattedVersionAndUser(
-      KraftServer apache, Voters voters, String release, short level) throws Exception {
-    try (KraftCluster cluster =
-        new KraftCluster(directory, voters, KraftCluster.LIGHTWEIGHT_CONFIG)
+      KafkaServer apache, Voters voters, String release, short level) throws Exception {
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, voters, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.COMBINED, 1)) {
       cluster.format(
-          KraftServer.CASTELLAN, "-r", release, "-S", "SCRAM-SHA-256=[name=alice,password=secret]");
+          KafkaServer.CASTELLAN, "-r", release, "-S", "SCRAM-SHA-256=[name=alice,password=secret]");
 
       cluster.start(apache, 1);
 
@@ -54,18 +54,18 @@ class KraftFormatTest {
   @Test
   void emptyBrokerLearnsTheClusterIdFromApachesControllerAndLeavesItsDirectoryToApache()
       throws Exception {
-    try (KraftCluster cluster =
-        new KraftCluster(directory, Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.CONTROLLER, 1)) {
-      cluster.format(KraftServer.APACHE_4_4);
-      cluster.start(KraftServer.APACHE_4_4, 1);
+      cluster.format(KafkaServer.APACHE_4_4);
+      cluster.start(KafkaServer.APACHE_4_4, 1);
 
-      cluster.add(Roles.BROKER, 2).start(KraftServer.CASTELLAN, 2);
+      cluster.add(Roles.BROKER, 2).start(KafkaServer.CASTELLAN, 2);
 
       assertTrue(
           Files.readAllLines(cluster.directory(2).resolve("logs/meta.properties"))
-              .contains("cluster.id=" + KraftCluster.CLUSTER_ID));
-      cluster.swap(2, KraftServer.APACHE_4_4);
+              .contains("cluster.id=" + KafkaCluster.CLUSTER_ID));
+      cluster.swap(2, KafkaServer.APACHE_4_4);
     }
   }
 }

@@ -1,7 +1,7 @@
 package io.castellan.compat.kafka;
 
-import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
-import static io.castellan.compat.harness.KraftServer.CASTELLAN;
+import static io.castellan.compat.harness.KafkaServer.APACHE_4_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -11,10 +11,10 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -67,13 +67,13 @@ class KraftQuorumCompatTest {
     "APACHE_3_9, CASTELLAN, 3.9"
   })
   void aNewControllerFetchesASnapshotIsAddedAndTakesOver(
-      KraftServer first, KraftServer second, String release, @TempDir Path directory)
+      KafkaServer first, KafkaServer second, String release, @TempDir Path directory)
       throws Exception {
     CompatibilityMatrix.sample(release.equals("4.4"));
-    List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
+    List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.add("metadata.log.max.record.bytes.between.snapshots=1100000");
-    try (KraftCluster cluster =
-        new KraftCluster(directory, Voters.DYNAMIC, config)
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, Voters.DYNAMIC, config)
             .add(Roles.CONTROLLER, 1)
             .add(Roles.BROKER, BROKER)) {
       // Writing a config settles the initial voters.
@@ -143,9 +143,9 @@ class KraftQuorumCompatTest {
   @CsvSource({"CASTELLAN, APACHE_4_4", "APACHE_4_4, CASTELLAN"})
   @RealTimers
   void staticVotersBecomeDynamic(
-      KraftServer leader, KraftServer follower, @TempDir Path directory) {
-    try (KraftCluster cluster =
-        new KraftCluster(directory, Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
+      KafkaServer leader, KafkaServer follower, @TempDir Path directory) {
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.CONTROLLER, 1, 2, 3)) {
       cluster.format(APACHE_4_4);
       cluster.start(leader, 1, 2);
@@ -183,8 +183,8 @@ class KraftQuorumCompatTest {
   @RealTimers
   void controllersJoinByThemselvesUnderEitherLeader(@TempDir Path directory) {
     List<String> config = List.of("controller.quorum.auto.join.enable=true");
-    try (KraftCluster cluster =
-        new KraftCluster(directory, Voters.DYNAMIC, config).add(Roles.CONTROLLER, 1)) {
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, Voters.DYNAMIC, config).add(Roles.CONTROLLER, 1)) {
       cluster.format(CASTELLAN);
       cluster.start(CASTELLAN, 1);
       cluster.add(Roles.CONTROLLER, 2, 3, 4).format(CASTELLAN);
@@ -205,7 +205,7 @@ class KraftQuorumCompatTest {
   }
 
   /** Returns the id and status columns of {@code describe --replication}, asked of the broker. */
-  private static List<String> replication(KraftCluster cluster) {
+  private static List<String> replication(KafkaCluster cluster) {
     return assertSucceeds(quorumTool(cluster, "describe", "--replication"))
         .lines()
         .skip(1)
@@ -214,12 +214,12 @@ class KraftQuorumCompatTest {
         .toList();
   }
 
-  private static CliToolResult addController(KraftCluster cluster, int id) {
+  private static CliToolResult addController(KafkaCluster cluster, int id) {
     return quorumTool(
         cluster, "--command-config", cluster.writeConfig(id).toString(), "add-controller");
   }
 
-  private static CliToolResult removeController(KraftCluster cluster, int id, String directoryId) {
+  private static CliToolResult removeController(KafkaCluster cluster, int id, String directoryId) {
     return quorumTool(
         cluster,
         "remove-controller",
@@ -227,7 +227,7 @@ class KraftQuorumCompatTest {
         "--controller-directory-id=" + directoryId);
   }
 
-  private static CliToolResult quorumTool(KraftCluster cluster, String... arguments) {
+  private static CliToolResult quorumTool(KafkaCluster cluster, String... arguments) {
     return TOOLS.run(
         ApacheCliTool.METADATA_QUORUM,
         Stream.concat(Stream.of("--bootstrap-server", cluster.bootstrap()), Stream.of(arguments))
@@ -244,14 +244,14 @@ class KraftQuorumCompatTest {
     assertTrue(result.err().contains(exception), result::toString);
   }
 
-  private static List<String> voterDirectories(KraftCluster cluster) {
+  private static List<String> voterDirectories(KafkaCluster cluster) {
     return cluster.quorum().currentVoters().stream()
         .sorted(Comparator.comparingInt(voter -> voter.replicaId()))
         .map(voter -> voter.replicaDirectoryId().toString())
         .toList();
   }
 
-  private static String directoryId(KraftCluster cluster, int id) {
+  private static String directoryId(KafkaCluster cluster, int id) {
     try (Reader file =
         Files.newBufferedReader(cluster.directory(id).resolve("logs/meta.properties"))) {
       Properties properties = new Properties();
@@ -263,7 +263,7 @@ class KraftQuorumCompatTest {
   }
 
   /** Returns the snapshots other than the one that formatting wrote. */
-  private static List<Path> snapshots(KraftCluster cluster, int id) throws IOException {
+  private static List<Path> snapshots(KafkaCluster cluster, int id) throws IOException {
     try (Stream<Path> files = Files.list(log(cluster, id))) {
       return files
           .filter(file -> file.toString().endsWith(".checkpoint"))
@@ -272,11 +272,11 @@ class KraftQuorumCompatTest {
     }
   }
 
-  private static Path log(KraftCluster cluster, int id) {
+  private static Path log(KafkaCluster cluster, int id) {
     return cluster.directory(id).resolve("logs/__cluster_metadata-0");
   }
 
-  private static String controller(KraftCluster cluster, int id) {
+  private static String controller(KafkaCluster cluster, int id) {
     return "127.0.0.1:" + cluster.controllerPort(id);
   }
 }

@@ -1,12 +1,12 @@
 package io.castellan.compat.kafka;
 
-import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
-import static io.castellan.compat.harness.KraftServer.CASTELLAN;
+import static io.castellan.compat.harness.KafkaServer.APACHE_4_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.testing.CompatibilityMatrix;
@@ -42,8 +42,8 @@ class KraftQuorumSecurityTest {
   void eachImplementationIsElectedAndServesTheOther(String protocol, @TempDir Path directory)
       throws Exception {
     CompatibilityMatrix.sample(protocol.equals("SASL_SSL"));
-    try (KraftCluster cluster =
-        new KraftCluster(directory, Voters.STATIC, config(protocol, directory))
+    try (KafkaCluster cluster =
+        new KafkaCluster(directory, Voters.STATIC, config(protocol, directory))
             .add(Roles.COMBINED, 1, 2)
             .add(Roles.CONTROLLER, 3)) {
       String voters =
@@ -76,7 +76,7 @@ class KraftQuorumSecurityTest {
   private static List<String> config(String protocol, Path directory) {
     SelfSignedKeyStore node = SelfSignedKeyStore.generate(directory, "node");
     Path trust = SelfSignedKeyStore.writeTrustStore(directory.resolve("trust.p12"), node);
-    List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
+    List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.addAll(
         List.of(
             "controller.listener.names=SECURE,CONTROLLER",

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.Await;
 import java.nio.file.Path;
@@ -40,13 +40,13 @@ class KraftRebalanceTest {
 
   @Test
   void balancesAndDrainsApacheBrokers(@TempDir Path directory) throws Exception {
-    try (KraftCluster cluster =
-            new KraftCluster(directory, Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
+    try (KafkaCluster cluster =
+            new KafkaCluster(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
                 .add(Roles.COMBINED, 1)
                 .add(Roles.BROKER, 2, 3);
         Admin admin = cluster.admin()) {
-      cluster.format(KraftServer.CASTELLAN);
-      cluster.startAll(KraftServer.APACHE_4_4);
+      cluster.format(KafkaServer.CASTELLAN);
+      cluster.startAll(KafkaServer.APACHE_4_4);
       fill(cluster, admin);
       long total = diskUse(admin).getSum();
 
@@ -78,7 +78,7 @@ class KraftRebalanceTest {
     }
   }
 
-  private static void fill(KraftCluster cluster, Admin admin) throws Exception {
+  private static void fill(KafkaCluster cluster, Admin admin) throws Exception {
     Map<Integer, List<Integer>> replicas = new TreeMap<>();
     IntStream.range(0, PARTITIONS).forEach(partition -> replicas.put(partition, List.of(1, 2)));
     admin.createTopics(List.of(new NewTopic(TOPIC, replicas))).all().get();
@@ -96,7 +96,7 @@ class KraftRebalanceTest {
     }
   }
 
-  private static void expect(KraftCluster cluster, String command, int exitCode, String text) {
+  private static void expect(KafkaCluster cluster, String command, int exitCode, String text) {
     CliToolResult result =
         CastellanProcessLauncher.tool(
             (command + " --bootstrap-server " + cluster.bootstrap()).split(" "));

@@ -1,12 +1,12 @@
 package io.castellan.compat.kafka;
 
-import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
-import static io.castellan.compat.harness.KraftServer.CASTELLAN;
+import static io.castellan.compat.harness.KafkaServer.APACHE_4_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.FullMatrix;
 import io.castellan.testing.RealTimers;
@@ -45,7 +45,7 @@ class KraftRollingMigrationTest {
    */
   @Test
   void combinedNodesAreReplacedAndRestored() throws Exception {
-    try (KraftCluster cluster = cluster(Voters.STATIC).add(Roles.COMBINED, 1, 2, 3);
+    try (KafkaCluster cluster = cluster(Voters.STATIC).add(Roles.COMBINED, 1, 2, 3);
         Migration migration = new Migration(cluster)) {
       migration.replace(1, CASTELLAN);
       migration.killAndReplace(2, CASTELLAN, 1);
@@ -60,7 +60,7 @@ class KraftRollingMigrationTest {
 
   @Test
   void eachImplementationTakesOverFromAKilledLeaderOfTheOther() throws Exception {
-    try (KraftCluster cluster = cluster(Voters.DYNAMIC).add(Roles.COMBINED, 1, 2, 3);
+    try (KafkaCluster cluster = cluster(Voters.DYNAMIC).add(Roles.COMBINED, 1, 2, 3);
         Migration migration = new Migration(cluster)) {
       migration.replace(1, CASTELLAN);
       migration.killAndReplace(1, CASTELLAN, 1);
@@ -80,10 +80,10 @@ class KraftRollingMigrationTest {
   @FullMatrix
   void separateControllersAndBrokersAreReplacedAndRestored(Voters voters) throws Exception {
 
-    try (KraftCluster cluster =
+    try (KafkaCluster cluster =
             cluster(voters).add(Roles.CONTROLLER, 1, 2, 3).add(Roles.BROKER, 4, 5, 6);
         Migration migration = new Migration(cluster)) {
-      for (KraftServer server : List.of(CASTELLAN, APACHE_4_4)) {
+      for (KafkaServer server : List.of(CASTELLAN, APACHE_4_4)) {
         migration.replace(4, server);
         migration.replace(1, server);
         migration.killAndReplace(2, server, 1);
@@ -95,24 +95,24 @@ class KraftRollingMigrationTest {
     }
   }
 
-  private KraftCluster cluster(Voters voters) {
-    List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
+  private KafkaCluster cluster(Voters voters) {
+    List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.add("min.insync.replicas=2");
     config.add("broker.session.timeout.ms=6000");
     // Each implementation then also starts from snapshots that the other wrote.
     config.add("metadata.log.max.record.bytes.between.snapshots=2800");
-    return new KraftCluster(directory, voters, config);
+    return new KafkaCluster(directory, voters, config);
   }
 
   /** A cluster that starts on Apache Kafka, and the load on it. */
   private static final class Migration implements AutoCloseable {
-    private final KraftCluster cluster;
+    private final KafkaCluster cluster;
     private final Admin admin;
     private final AckedRecordDurabilityVerifier producers;
     private final VerifyingTransactionalProducer transactions;
     private final Map<String, Uuid> topicIds = new TreeMap<>();
 
-    Migration(KraftCluster cluster) throws Exception {
+    Migration(KafkaCluster cluster) throws Exception {
       this.cluster = cluster;
       cluster.format(APACHE_4_4);
       cluster.startAll(APACHE_4_4);
@@ -127,13 +127,13 @@ class KraftRollingMigrationTest {
       awaitProgress();
     }
 
-    void replace(int id, KraftServer server) throws Exception {
+    void replace(int id, KafkaServer server) throws Exception {
       cluster.stop(id);
       restart(id, server);
     }
 
     /** Kills a node while the given voter, which may be that node, leads the quorum. */
-    void killAndReplace(int id, KraftServer server, int leader) throws Exception {
+    void killAndReplace(int id, KafkaServer server, int leader) throws Exception {
       cluster.makeLeader(leader);
       awaitInSync();
       producers.awaitMore(RECORDS_PER_STEP);
@@ -141,7 +141,7 @@ class KraftRollingMigrationTest {
       restart(id, server);
     }
 
-    private void restart(int id, KraftServer server) throws Exception {
+    private void restart(int id, KafkaServer server) throws Exception {
       awaitProgress();
       cluster.start(server, id);
       cluster.awaitCaughtUp();

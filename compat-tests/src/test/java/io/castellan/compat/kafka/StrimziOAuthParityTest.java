@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.Recordings;
@@ -95,17 +95,17 @@ class StrimziOAuthParityTest {
 
   private String run(MockAuthorizationServer provider, boolean castellan) throws Exception {
     Path home = Files.createDirectory(dir.resolve(castellan ? "castellan" : "apache"));
-    KraftCluster cluster =
-        new KraftCluster(home, KraftCluster.Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
-            .add(KraftCluster.Roles.COMBINED, 1);
+    KafkaCluster cluster =
+        new KafkaCluster(home, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+            .add(KafkaCluster.Roles.COMBINED, 1);
     Map<String, Integer> ports = configure(cluster, provider.url());
-    cluster.format(KraftServer.CASTELLAN);
+    cluster.format(KafkaServer.CASTELLAN);
     Path properties = cluster.writeConfig(1);
     ReadinessProbe ready = ReadinessProbe.kafka(cluster.port(1));
     StringBuilder transcript = new StringBuilder();
     try (ServerProcess server =
         castellan
-            ? KraftServer.CASTELLAN.start(properties, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)
+            ? KafkaServer.CASTELLAN.start(properties, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)
             : ApacheServerLauncher.kafkaWithPlugin(
                 ApacheRelease.KAFKA_4_4_0, ApacheRelease.STRIMZI_OAUTH_0_18_1, properties, ready)) {
       for (var listener : ports.entrySet()) {
@@ -133,7 +133,7 @@ class StrimziOAuthParityTest {
     return transcript.toString();
   }
 
-  private static Map<String, Integer> configure(KraftCluster cluster, String url) {
+  private static Map<String, Integer> configure(KafkaCluster cluster, String url) {
     Map<String, Integer> ports = new TreeMap<>();
     StringBuilder protocols = new StringBuilder("PLAINTEXT:PLAINTEXT");
     for (String line : LISTENERS.lines().toList()) {

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.RecordPrintingConsumer;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
@@ -197,22 +197,22 @@ class NonJavaKafkaClientsTest {
 
   @Test
   void saramaAdministersAKraftNodeWithScramAndAcls() throws Exception {
-    try (KraftCluster cluster =
-        new KraftCluster(
+    try (KafkaCluster cluster =
+        new KafkaCluster(
             WORKSPACE.directory("secured"),
-            KraftCluster.Voters.STATIC,
-            KraftCluster.LIGHTWEIGHT_CONFIG)) {
-      cluster.add(KraftCluster.Roles.COMBINED, 1);
+            KafkaCluster.Voters.STATIC,
+            KafkaCluster.LIGHTWEIGHT_CONFIG)) {
+      cluster.add(KafkaCluster.Roles.COMBINED, 1);
       List<String> command = go("sarama-admin", "127.0.0.1:" + cluster.addScramListener(1));
       cluster.configure(
           1,
           "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
           "super.users=User:ANONYMOUS;User:admin");
       cluster.format(
-          KraftServer.CASTELLAN,
+          KafkaServer.CASTELLAN,
           "--add-scram=SCRAM-SHA-256=[name=admin,password=secret]",
           "--add-scram=SCRAM-SHA-256=[name=app,password=secret]");
-      cluster.startAll(KraftServer.CASTELLAN);
+      cluster.startAll(KafkaServer.CASTELLAN);
       assertSucceeds(command);
     }
   }

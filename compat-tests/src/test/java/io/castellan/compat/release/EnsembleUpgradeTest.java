@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.testing.Await;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ExtendWith(ProcessLeakCheck.class)
 class EnsembleUpgradeTest {
   private static final NodeProcesses.Launcher CURRENT =
-      NodeProcesses.launcher(KraftServer.CASTELLAN);
+      NodeProcesses.launcher(KafkaServer.CASTELLAN);
 
   @ParameterizedTest
   @EnumSource(from = "SECOND")

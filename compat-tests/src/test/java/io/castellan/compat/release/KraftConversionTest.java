@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
@@ -50,10 +50,10 @@ class KraftConversionTest {
   /** With the protocol version 2.7, topics have no ids. */
   @ParameterizedTest
   @CsvSource({"APACHE_4_4, 2.7", "CASTELLAN, 3.9"})
-  void apacheZooKeeperModeClusterGoesToKraftAndBack(KraftServer server, String protocol)
+  void apacheZooKeeperModeClusterGoesToKraftAndBack(KafkaServer server, String protocol)
       throws Exception {
     int zooKeeperPort = FreePorts.free();
-    NodeProcesses.Launcher apache = NodeProcesses.launcher(KraftServer.APACHE_3_9);
+    NodeProcesses.Launcher apache = NodeProcesses.launcher(KafkaServer.APACHE_3_9);
     ServerProcess zooKeeper =
         ApacheServerLauncher.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6,
@@ -100,7 +100,7 @@ class KraftConversionTest {
 
   @ParameterizedTest
   @EnumSource(names = {"APACHE_4_4", "CASTELLAN"})
-  void embeddedEnsembleOfSecondReleaseGoesToKraft(KraftServer server) throws Exception {
+  void embeddedEnsembleOfSecondReleaseGoesToKraft(KafkaServer server) throws Exception {
     try (NodeProcesses nodes = new NodeProcesses(directory)) {
       ClusterContents contents = new ClusterContents(nodes.bootstrap());
       for (int id : THREE) {

@@ -8,8 +8,8 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
@@ -45,7 +45,7 @@ final class NodeProcesses implements AutoCloseable {
     this.directory = directory;
   }
 
-  static Launcher launcher(KraftServer server) {
+  static Launcher launcher(KafkaServer server) {
     return (properties, ready) ->
         server.start(properties, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
@@ -69,7 +69,7 @@ final class NodeProcesses implements AutoCloseable {
 
   /** Writes a broker's config, with an authorizer that lets the tests do everything. */
   void configure(int id, String... lines) throws IOException {
-    List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
+    List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.addAll(
         List.of(
             "log.dirs=" + logs(id),

@@ -1,6 +1,6 @@
 package io.castellan.compat.tier;
 
-import static io.castellan.compat.harness.KraftServer.CASTELLAN;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static io.castellan.compat.tier.Clients.TIMEOUT;
 import static io.castellan.compat.tier.Clients.get;
 import static java.util.Objects.requireNonNull;
@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.S3FaultProxy;
 import io.castellan.compat.harness.S3FaultProxy.Fault;
@@ -97,12 +97,12 @@ class TieredFaultsTest {
   private final TempServerDirectories workspace = new TempServerDirectories("tiered-faults");
   private final SeaweedServer s3 = SeaweedServer.start(workspace.directory("s3"));
   private final S3FaultProxy proxy = new S3FaultProxy(s3.port(), seed);
-  private final KraftCluster cluster =
-      new KraftCluster(
+  private final KafkaCluster cluster =
+      new KafkaCluster(
               workspace.directory("cluster"),
               Voters.STATIC,
               TierConfig.join(
-                  KraftCluster.LIGHTWEIGHT_CONFIG,
+                  KafkaCluster.LIGHTWEIGHT_CONFIG,
                   TierConfig.prompt(BROKERS.size()),
                   TierConfig.AIVEN,
                   TierConfig.s3(proxy.port()),

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
@@ -47,26 +47,26 @@ class TieredMirrorTest {
   void remoteRecordsKeepTheirOffsets(@TempDir Path root) throws Exception {
     List<String> apache =
         TierConfig.join(
-            KraftCluster.LIGHTWEIGHT_CONFIG,
+            KafkaCluster.LIGHTWEIGHT_CONFIG,
             TierConfig.localTieredStorage(root.resolve("old")),
             TierConfig.prompt(1),
             List.of("rlmm.config.remote.log.metadata.topic.min.isr=1"));
     List<String> castellan =
         TierConfig.join(
-            KraftCluster.LIGHTWEIGHT_CONFIG,
+            KafkaCluster.LIGHTWEIGHT_CONFIG,
             TierConfig.AIVEN,
             TierConfig.directory(Files.createDirectory(root.resolve("new"))),
             TierConfig.prompt(2));
-    try (KraftCluster source =
-            new KraftCluster(root.resolve("source"), Voters.STATIC, apache).add(Roles.COMBINED, 1);
-        KraftCluster target =
-            new KraftCluster(root.resolve("target"), Voters.STATIC, castellan)
+    try (KafkaCluster source =
+            new KafkaCluster(root.resolve("source"), Voters.STATIC, apache).add(Roles.COMBINED, 1);
+        KafkaCluster target =
+            new KafkaCluster(root.resolve("target"), Voters.STATIC, castellan)
                 .add(Roles.COMBINED, 1)
                 .add(Roles.BROKER, 2)) {
 
-      source.format(KraftServer.APACHE_4_4);
-      source.startAll(KraftServer.APACHE_4_4);
-      target.startAll(KraftServer.CASTELLAN);
+      source.format(KafkaServer.APACHE_4_4);
+      source.startAll(KafkaServer.APACHE_4_4);
+      target.startAll(KafkaServer.CASTELLAN);
       Set<String> committed = fill(source);
       awaitTiered(source);
       String clusters = " --from " + source.bootstrap() + " --to " + target.bootstrap();
@@ -102,7 +102,7 @@ class TieredMirrorTest {
     }
   }
 
-  private static Set<String> fill(KraftCluster cluster) throws Exception {
+  private static Set<String> fill(KafkaCluster cluster) throws Exception {
     Set<String> committed = new TreeSet<>();
     try (Admin admin = cluster.admin();
         var producer =
@@ -152,7 +152,7 @@ class TieredMirrorTest {
     return committed;
   }
 
-  private static void awaitTiered(KraftCluster cluster) {
+  private static void awaitTiered(KafkaCluster cluster) {
     try (Admin admin = cluster.admin()) {
       for (TopicPartition partition : PARTITIONS) {
         Await.until(

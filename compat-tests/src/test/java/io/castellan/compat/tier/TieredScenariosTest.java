@@ -15,10 +15,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.JmxClient;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.TempServerDirectories;
@@ -151,7 +151,7 @@ class TieredScenariosTest {
     workspace = own(new TempServerDirectories("tiered"));
     List<String> config =
         TierConfig.join(
-            KraftCluster.LIGHTWEIGHT_CONFIG, SHARE_CONFIG, TierConfig.prompt(2), startStore());
+            KafkaCluster.LIGHTWEIGHT_CONFIG, SHARE_CONFIG, TierConfig.prompt(2), startStore());
     brokers =
         own(
             subject == Subject.CASTELLAN_ZOOKEEPER
@@ -176,8 +176,8 @@ class TieredScenariosTest {
         : TierConfig.join(TierConfig.AIVEN, TierConfig.directory(root));
   }
 
-  private KraftServer server() {
-    return subject == Subject.APACHE ? KraftServer.APACHE_4_4 : KraftServer.CASTELLAN;
+  private KafkaServer server() {
+    return subject == Subject.APACHE ? KafkaServer.APACHE_4_4 : KafkaServer.CASTELLAN;
   }
 
   private <T extends AutoCloseable> T own(T resource) {
@@ -216,9 +216,9 @@ class TieredScenariosTest {
     String message =
         "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
             + (subject == Subject.APACHE ? "" : " remote.log.storage.system.enable is false.");
-    try (KraftCluster plain =
-            new KraftCluster(
-                    workspace.directory("plain"), Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
+    try (KafkaCluster plain =
+            new KafkaCluster(
+                    workspace.directory("plain"), Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
                 .add(Roles.COMBINED, 1);
         Clients other = new Clients(plain.bootstrap())) {
       plain.format(server());

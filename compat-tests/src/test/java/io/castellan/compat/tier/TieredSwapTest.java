@@ -1,16 +1,16 @@
 package io.castellan.compat.tier;
 
-import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
-import static io.castellan.compat.harness.KraftServer.CASTELLAN;
+import static io.castellan.compat.harness.KafkaServer.APACHE_4_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static io.castellan.compat.tier.TieredTopic.RECORD_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
@@ -44,12 +44,12 @@ class TieredSwapTest {
   private final TempServerDirectories workspace = new TempServerDirectories("tiered-swap");
   private final Path root = workspace.directory("store");
   private final Store store = Store.directory(root);
-  private final KraftCluster cluster =
-      new KraftCluster(
+  private final KafkaCluster cluster =
+      new KafkaCluster(
               workspace.directory("cluster"),
               Voters.STATIC,
               TierConfig.join(
-                  KraftCluster.LIGHTWEIGHT_CONFIG,
+                  KafkaCluster.LIGHTWEIGHT_CONFIG,
                   TierConfig.prompt(2),
                   TierConfig.AIVEN,
                   TierConfig.directory(root),
@@ -190,7 +190,7 @@ class TieredSwapTest {
   }
 
   /** Moves a partition to a broker that must build its state from the other's objects. */
-  private void checkNewReplica(KraftServer target, int from, int to) throws IOException {
+  private void checkNewReplica(KafkaServer target, int from, int to) throws IOException {
     TieredTopic topic = new TieredTopic(clients, "to-" + target, List.of(from));
     RawRequests.startProducer(topic);
     topic.write(10);

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.FreePorts;
@@ -28,16 +28,16 @@ interface TwoBrokers extends AutoCloseable {
 
   /** A cluster in KRaft mode. */
   final class Kraft implements TwoBrokers {
-    private final KraftServer server;
-    private final KraftCluster cluster;
+    private final KafkaServer server;
+    private final KafkaCluster cluster;
 
-    Kraft(KraftServer server, TempServerDirectories workspace, List<String> config) {
+    Kraft(KafkaServer server, TempServerDirectories workspace, List<String> config) {
       this.server = server;
       cluster =
-          new KraftCluster(workspace.directory("cluster"), Voters.STATIC, config)
+          new KafkaCluster(workspace.directory("cluster"), Voters.STATIC, config)
               .add(Roles.COMBINED, 1)
               .add(Roles.BROKER, 2);
-      if (server != KraftServer.CASTELLAN) {
+      if (server != KafkaServer.CASTELLAN) {
         // Apache logs errors whenever a partition is used before its remote metadata is loaded.
         cluster.allowError(".");
       }

@@ -1,6 +1,6 @@
 package io.castellan.compat.tools;
 
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaServer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -12,7 +12,7 @@ class AdminCommandsTest implements AdminCommandScenarios {
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    cluster = new SecuredCluster(KraftServer.CASTELLAN, directory);
+    cluster = new SecuredCluster(KafkaServer.CASTELLAN, directory);
   }
 
   @AfterAll

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.server.Node;
 import io.castellan.server.cli.Terminal;
@@ -35,13 +35,13 @@ class ConnectionErrorsTest {
 
   @Test
   void onCastellan() throws Exception {
-    checkListeners(KraftServer.CASTELLAN);
+    checkListeners(KafkaServer.CASTELLAN);
   }
 
   @Test
   @FullMatrix
   void onApacheKafka() throws Exception {
-    checkListeners(KraftServer.APACHE_4_4);
+    checkListeners(KafkaServer.APACHE_4_4);
   }
 
   @Test
@@ -67,14 +67,14 @@ class ConnectionErrorsTest {
     }
   }
 
-  private void checkListeners(KraftServer server) throws Exception {
+  private void checkListeners(KafkaServer server) throws Exception {
     SelfSignedKeyStore keys = SelfSignedKeyStore.generate(home, "broker", "ip:127.0.0.1");
     Path stranger = SelfSignedKeyStore.generate(home, "stranger", "dns:other").writePem();
     Path own = keys.writePem();
     String trust = "--ca-file " + own;
     try (var cluster =
-        new KraftCluster(home, KraftCluster.Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
-            .add(KraftCluster.Roles.COMBINED, 1)) {
+        new KafkaCluster(home, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+            .add(KafkaCluster.Roles.COMBINED, 1)) {
       int plain = cluster.port(1);
       int sasl = cluster.addListener(1, "SASL");
       int both = cluster.addListener(1, "BOTH");
@@ -97,7 +97,7 @@ class ConnectionErrorsTest {
           "listener.name.sasl.plain.sasl.jaas.config=" + MODULE + " user_u=\"another\";",
           "listener.name.both.plain.sasl.jaas.config=" + MODULE + " user_u=\"s3cret\";");
       cluster.allowError("InvalidRequestException");
-      cluster.format(KraftServer.CASTELLAN);
+      cluster.format(KafkaServer.CASTELLAN);
       cluster.startAll(server);
       assertAll(
           says(both, LOGIN + trust, "exit 0"),

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.commandtree.CommandTree;
@@ -34,17 +34,17 @@ final class SecuredCluster implements AutoCloseable {
 
   private final Path directory;
   private final Path trust;
-  private final KraftCluster cluster;
+  private final KafkaCluster cluster;
   private final int port;
   private final Admin admin;
 
-  SecuredCluster(KraftServer server, Path directory) {
+  SecuredCluster(KafkaServer server, Path directory) {
     this.directory = directory;
     SelfSignedKeyStore keys = SelfSignedKeyStore.generate(directory, "broker");
     trust = SelfSignedKeyStore.writeTrustStore(directory.resolve("trust.p12"), keys);
     cluster =
-        new KraftCluster(directory, KraftCluster.Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
-            .add(KraftCluster.Roles.COMBINED, 1);
+        new KafkaCluster(directory, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+            .add(KafkaCluster.Roles.COMBINED, 1);
     port = cluster.addListener(1, "SASL_SSL");
     cluster.configure(
         1,
@@ -64,7 +64,7 @@ final class SecuredCluster implements AutoCloseable {
     cluster.allowError("OutOfOrderSequenceException"); // The batches behind a refused one
     String user = "SCRAM-SHA-256=[name=%s,password=" + PASSWORD + "]";
     cluster.format(
-        KraftServer.CASTELLAN,
+        KafkaServer.CASTELLAN,
         "--add-scram",
         user.formatted(ADMIN),
         "--add-scram",
@@ -77,7 +77,7 @@ final class SecuredCluster implements AutoCloseable {
     return "127.0.0.1:" + port;
   }
 
-  KraftCluster nodes() {
+  KafkaCluster nodes() {
     return cluster;
   }
 

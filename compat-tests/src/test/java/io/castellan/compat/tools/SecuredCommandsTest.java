@@ -3,7 +3,7 @@ package io.castellan.compat.tools;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.testing.Await;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -38,7 +38,7 @@ class SecuredCommandsTest implements AdminCommandScenarios {
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    cluster = new SecuredCluster(KraftServer.APACHE_4_4, directory);
+    cluster = new SecuredCluster(KafkaServer.APACHE_4_4, directory);
   }
 
   @AfterAll

@@ -1,9 +1,9 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
@@ -32,14 +32,14 @@ final class ClusterLoadBenchmark {
   private ClusterLoadBenchmark() {}
 
   static void measure(BenchmarkRun run) {
-    run.add(measure(KraftServer.APACHE_4_4), measure(KraftServer.CASTELLAN));
+    run.add(measure(KafkaServer.APACHE_4_4), measure(KafkaServer.CASTELLAN));
   }
 
-  private static Map<String, Double> measure(KraftServer server) {
+  private static Map<String, Double> measure(KafkaServer server) {
     Map<String, Double> figures = new LinkedHashMap<>();
     try (TempServerDirectories workspace = new TempServerDirectories("bench-cluster");
-        KraftCluster cluster =
-            new KraftCluster(
+        KafkaCluster cluster =
+            new KafkaCluster(
                     workspace.directory("cluster"), Voters.STATIC, List.of("min.insync.replicas=2"))
                 .add(Roles.COMBINED, 1, 2, 3)) {
       KraftBenchmark.start(cluster, server);
@@ -61,7 +61,7 @@ final class ClusterLoadBenchmark {
   }
 
   /** Returns a load on a new topic, once its groups have formed. */
-  private static SteadyLoad start(KraftCluster cluster, int partitions) {
+  private static SteadyLoad start(KafkaCluster cluster, int partitions) {
     String topic = "steady-" + partitions;
     try (Admin admin = cluster.admin()) {
       admin
@@ -88,7 +88,7 @@ final class ClusterLoadBenchmark {
 
   /** Adds the steady figures, and returns the CPU seconds of the warm-up. */
   private static double measure(
-      KraftServer server,
+      KafkaServer server,
       List<ServerProcess> nodes,
       SteadyLoad load,
       String label,

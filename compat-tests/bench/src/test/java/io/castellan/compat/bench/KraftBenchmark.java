@@ -1,15 +1,15 @@
 package io.castellan.compat.bench;
 
-import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
-import static io.castellan.compat.harness.KraftServer.CASTELLAN;
+import static io.castellan.compat.harness.KafkaServer.APACHE_4_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
@@ -66,12 +66,12 @@ final class KraftBenchmark {
 
   /** Takes the best of several alternating starts, because noise only adds time. */
   private static void measureStart(BenchmarkRun run) {
-    Map<KraftServer, Double> seconds = new EnumMap<>(KraftServer.class);
-    Map<KraftServer, Double> mib = new EnumMap<>(KraftServer.class);
+    Map<KafkaServer, Double> seconds = new EnumMap<>(KafkaServer.class);
+    Map<KafkaServer, Double> mib = new EnumMap<>(KafkaServer.class);
     for (int start = 1; start <= STARTS; start++) {
-      for (KraftServer server : List.of(APACHE_4_4, CASTELLAN)) {
+      for (KafkaServer server : List.of(APACHE_4_4, CASTELLAN)) {
         try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
-            KraftCluster cluster = singleNode(workspace, server)) {
+            KafkaCluster cluster = singleNode(workspace, server)) {
           seconds.merge(server, BenchmarkTarget.seconds(cluster.process(1).startTime()), Math::min);
           if (start == STARTS) {
             BenchmarkMain.sleep(IDLE_PERIOD);
@@ -84,15 +84,15 @@ final class KraftBenchmark {
     run.add(row("KRaft: resident memory when idle, MiB", mib));
   }
 
-  private static BenchmarkResult row(String label, Map<KraftServer, Double> values) {
+  private static BenchmarkResult row(String label, Map<KafkaServer, Double> values) {
     return new BenchmarkResult(
         label, requireNonNull(values.get(APACHE_4_4)), requireNonNull(values.get(CASTELLAN)));
   }
 
   /** Returns the median time from killing the active controller until a broker creates a topic. */
-  private static double failoverSeconds(KraftServer server) {
+  private static double failoverSeconds(KafkaServer server) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
-        KraftCluster cluster =
+        KafkaCluster cluster =
             cluster(workspace).add(Roles.CONTROLLER, 2, 3, 4).add(Roles.BROKER, 1)) {
       start(cluster, server);
       double[] seconds = new double[KILLS];
@@ -116,8 +116,8 @@ final class KraftBenchmark {
   private static void measureDataPath(BenchmarkRun run) {
     BenchmarkLoadGenerator load = run.loadGenerator();
     try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
-        KraftCluster apache = singleNode(workspace, APACHE_4_4);
-        KraftCluster castellan = singleNode(workspace, CASTELLAN);
+        KafkaCluster apache = singleNode(workspace, APACHE_4_4);
+        KafkaCluster castellan = singleNode(workspace, CASTELLAN);
         SingleBrokerClusterProcesses zooKeeperMode = BenchmarkMain.startCastellan(workspace)) {
       List<BenchmarkTarget> targets =
           List.of(
@@ -163,23 +163,23 @@ final class KraftBenchmark {
     run.add(new BenchmarkResult(label + " [ZooKeeper mode]", best[1], best[2]));
   }
 
-  private static KraftCluster cluster(TempServerDirectories workspace) {
-    return new KraftCluster(workspace.directory("cluster"), Voters.STATIC, List.of());
+  private static KafkaCluster cluster(TempServerDirectories workspace) {
+    return new KafkaCluster(workspace.directory("cluster"), Voters.STATIC, List.of());
   }
 
-  private static KraftCluster singleNode(TempServerDirectories workspace, KraftServer server) {
-    KraftCluster cluster = cluster(workspace).add(Roles.COMBINED, 1);
+  private static KafkaCluster singleNode(TempServerDirectories workspace, KafkaServer server) {
+    KafkaCluster cluster = cluster(workspace).add(Roles.COMBINED, 1);
     start(cluster, server);
     return cluster;
   }
 
-  static void start(KraftCluster cluster, KraftServer server) {
+  static void start(KafkaCluster cluster, KafkaServer server) {
     cluster.useJvmOptions(server == CASTELLAN ? List.of() : BenchmarkMain.KAFKA_JVM);
     cluster.format(server);
     cluster.startAll(server);
   }
 
-  private static BenchmarkTarget target(KraftServer server, KraftCluster cluster) {
+  private static BenchmarkTarget target(KafkaServer server, KafkaCluster cluster) {
     ServerProcess node = cluster.process(1);
     return new BenchmarkTarget(
         server.name(),
@@ -188,7 +188,7 @@ final class KraftBenchmark {
   }
 
   /** Repeats the request until the controller has committed the topic. */
-  private static void createTopic(KraftCluster cluster, String name) {
+  private static void createTopic(KafkaCluster cluster, String name) {
     CreateTopicsRequestData request =
         new CreateTopicsRequestData().setTimeoutMs((int) TIMEOUT.toMillis());
     request

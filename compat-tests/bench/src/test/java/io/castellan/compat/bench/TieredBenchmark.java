@@ -1,9 +1,9 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.S3FaultProxy;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.ServerProcess;
@@ -117,18 +117,18 @@ final class TieredBenchmark {
   /** A combined KRaft node with the topic. */
   private static final class Broker implements AutoCloseable {
     private final boolean tiered;
-    private final KraftCluster cluster;
+    private final KafkaCluster cluster;
     private final Admin admin;
 
     Broker(TempServerDirectories workspace, List<String> tiering) {
       tiered = !tiering.isEmpty();
       cluster =
-          new KraftCluster(
+          new KafkaCluster(
                   workspace.directory("broker"), Voters.STATIC, TierConfig.join(CONFIG, tiering))
               .add(Roles.COMBINED, 1);
       cluster.useJvmOptions(List.of(System.getenv().getOrDefault("CASTELLAN_OPTS", "")));
-      cluster.format(KraftServer.CASTELLAN);
-      cluster.startAll(KraftServer.CASTELLAN);
+      cluster.format(KafkaServer.CASTELLAN);
+      cluster.startAll(KafkaServer.CASTELLAN);
       admin = cluster.admin();
       Map<String, String> config =
           Map.of(

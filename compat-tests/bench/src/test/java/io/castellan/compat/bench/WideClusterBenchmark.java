@@ -1,12 +1,12 @@
 package io.castellan.compat.bench;
 
-import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
-import static io.castellan.compat.harness.KraftServer.CASTELLAN;
+import static io.castellan.compat.harness.KafkaServer.APACHE_4_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 
-import io.castellan.compat.harness.KraftCluster;
-import io.castellan.compat.harness.KraftCluster.Roles;
-import io.castellan.compat.harness.KraftCluster.Voters;
-import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaCluster.Voters;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessResourceUsage;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
@@ -52,13 +52,13 @@ final class WideClusterBenchmark {
   /** Each poll lists all partitions, and takes CPU time from what is measured. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(Math.max(50, PARTITIONS / 40));
 
-  private final KraftServer server;
-  private final KraftCluster cluster;
+  private final KafkaServer server;
+  private final KafkaCluster cluster;
   private final List<String> topics =
       IntStream.range(0, TOPICS).mapToObj(i -> "wide-" + i).toList();
   private final Map<String, Double> figures = new LinkedHashMap<>();
 
-  private WideClusterBenchmark(KraftServer server, KraftCluster cluster) {
+  private WideClusterBenchmark(KafkaServer server, KafkaCluster cluster) {
     this.server = server;
     this.cluster = cluster;
   }
@@ -68,10 +68,10 @@ final class WideClusterBenchmark {
     run.add(compares ? measure(APACHE_4_4) : Map.of(), measure(CASTELLAN));
   }
 
-  private static Map<String, Double> measure(KraftServer server) {
+  private static Map<String, Double> measure(KafkaServer server) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-wide");
-        KraftCluster cluster =
-            new KraftCluster(
+        KafkaCluster cluster =
+            new KafkaCluster(
                     workspace.directory("cluster"), Voters.STATIC, List.of("min.insync.replicas=2"))
                 .add(Roles.COMBINED, 1, 2, 3)) {
       if (server != CASTELLAN) {

@@ -2,7 +2,7 @@ package io.castellan.compat.soak;
 
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.KraftCluster;
+import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerLogErrorScanner;
@@ -151,7 +151,7 @@ final class SoakCluster implements AutoCloseable {
               listeners + ",CONTROLLER://node" + id + ":9094",
               "process.roles=broker,controller",
               "node.id=" + id,
-              "cluster.id=" + KraftCluster.CLUSTER_ID,
+              "cluster.id=" + KafkaCluster.CLUSTER_ID,
               "controller.listener.names=CONTROLLER",
               "controller.quorum.voters="
                   + NODE_IDS.stream()

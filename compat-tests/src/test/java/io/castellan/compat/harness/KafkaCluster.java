@@ -35,12 +35,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A KRaft cluster of processes on 127.0.0.1. A node keeps its ports, its directories and its
- * server.properties, whichever {@link KraftServer} runs it.
+ * server.properties, whichever {@link KafkaServer} runs it.
  *
  * <p>Ending a server of either kind fails the test if it has logged an error that {@link
  * #allowError} does not cover.
  */
-public final class KraftCluster implements AutoCloseable {
+public final class KafkaCluster implements AutoCloseable {
   public static final String CLUSTER_ID = "Q2FzdGVsbGFuLUtSYWZ0LQ";
 
   /** Settings that let a server start and stop with less CPU time, memory and waiting. */
@@ -103,14 +103,14 @@ public final class KraftCluster implements AutoCloseable {
    *
    * @param config further server.properties lines for every node, which override the cluster's own
    */
-  public KraftCluster(Path directory, Voters voters, List<String> config) {
+  public KafkaCluster(Path directory, Voters voters, List<String> config) {
     this.directory = directory;
     this.voters = voters;
     this.config = config;
   }
 
   /** Adds nodes. The controllers that exist at the first format or start are the initial voters. */
-  public KraftCluster add(Roles roles, int... ids) {
+  public KafkaCluster add(Roles roles, int... ids) {
     for (int id : ids) {
       nodes.put(id, new Node(id, roles));
     }
@@ -154,7 +154,7 @@ public final class KraftCluster implements AutoCloseable {
   }
 
   /** Formats the nodes that this cluster has not formatted yet. */
-  public void format(KraftServer tool, String... options) {
+  public void format(KafkaServer tool, String... options) {
     List<List<String>> runs = new ArrayList<>();
     for (Node node : nodes.values()) {
       if (!node.formatted) {
@@ -176,7 +176,7 @@ public final class KraftCluster implements AutoCloseable {
   }
 
   /** Starts every node that is not running, the controllers first. */
-  public void startAll(KraftServer server) {
+  public void startAll(KafkaServer server) {
     for (boolean controllers : new boolean[] {true, false}) {
       start(
           server,
@@ -190,7 +190,7 @@ public final class KraftCluster implements AutoCloseable {
    * Starts nodes together. Returns when the brokers among them are unfenced, which takes a quorum,
    * and the controllers respond.
    */
-  public void start(KraftServer server, int... ids) {
+  public void start(KafkaServer server, int... ids) {
     List<CompletableFuture<Void>> starts = new ArrayList<>();
     for (int id : ids) {
       Node node = node(id);
@@ -225,7 +225,7 @@ public final class KraftCluster implements AutoCloseable {
   }
 
   /** Shuts a node down cleanly, and starts another server in its place. */
-  public void swap(int id, KraftServer server) {
+  public void swap(int id, KafkaServer server) {
     stop(id);
     start(server, id);
   }

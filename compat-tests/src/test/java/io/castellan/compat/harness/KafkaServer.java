@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The program that runs or formats a node of a {@link KraftCluster}. */
-public enum KraftServer {
+/** The program that runs or formats a node of a {@link KafkaCluster}. */
+public enum KafkaServer {
   APACHE_3_9(ApacheRelease.KAFKA_3_9_2),
   APACHE_4_0(ApacheRelease.KAFKA_4_0_1),
   APACHE_4_4(ApacheRelease.KAFKA_4_4_0),
@@ -17,7 +17,7 @@ public enum KraftServer {
 
   private final @Nullable ApacheRelease release;
 
-  KraftServer(@Nullable ApacheRelease release) {
+  KafkaServer(@Nullable ApacheRelease release) {
     this.release = release;
   }
 
