@@ -281,7 +281,7 @@ final class CopyLoad implements AutoCloseable {
   static KafkaCluster cluster(Path directory, int brokers) {
     List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.add("log.cleaner.backoff.ms=500");
-    return new KafkaCluster(directory, Voters.STATIC, config)
+    return KafkaCluster.kraft(directory, Voters.STATIC, config)
         .add(Roles.COMBINED, 1)
         .add(Roles.BROKER, IntStream.rangeClosed(2, brokers).toArray());
   }

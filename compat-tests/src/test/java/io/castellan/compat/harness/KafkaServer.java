@@ -6,10 +6,13 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The program that runs or formats a node of a {@link KafkaCluster}. */
 public enum KafkaServer {
+  APACHE_2_7(ApacheRelease.KAFKA_2_7_2),
+  APACHE_3_4(ApacheRelease.KAFKA_3_4_1),
   APACHE_3_9(ApacheRelease.KAFKA_3_9_2),
   APACHE_4_0(ApacheRelease.KAFKA_4_0_1),
   APACHE_4_4(ApacheRelease.KAFKA_4_4_0),
@@ -19,6 +22,18 @@ public enum KafkaServer {
 
   KafkaServer(@Nullable ApacheRelease release) {
     this.release = release;
+  }
+
+  public static KafkaServer of(ApacheRelease release) {
+    return Stream.of(values())
+        .filter(server -> server.release == release)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** Returns null for Castellan. */
+  @Nullable ApacheRelease release() {
+    return release;
   }
 
   /** Starts the server in the directory of its server.properties. */

@@ -4,16 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.zk.ZkEnsemble;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,45 +45,41 @@ class BrokerAndZkFailoverTest {
     CompatibilityMatrix.sample(layout == CastellanApacheServerCombination.ALL_CASTELLAN);
     try (ZkEnsemble ensemble = new ZkEnsemble(directory)) {
       layout.start(ensemble, ensemble.ids());
-      try (MixedApacheCastellanKafkaCluster cluster =
-          new MixedApacheCastellanKafkaCluster(
-              directory, ensemble.connect(), BROKER_CONFIG, ApacheRelease.KAFKA_2_7_2)) {
-        Map<Integer, ServerProcess> brokers = new TreeMap<>();
-        for (int id = 0; id < BROKERS; id++) {
-          brokers.put(id, layout.start(cluster, id));
-        }
-        cluster.runOnZooKeeper(
-            ApacheCliTool.TOPICS, "--create --topic t --partitions 3 --replication-factor 3");
-        cluster.awaitInSync("t", BROKERS, PARTITIONS);
-        assertDescribeOutputsMatch(cluster, 0);
+      try (KafkaCluster cluster =
+              KafkaCluster.onEnsemble(directory, ensemble.connect(), BROKER_CONFIG)
+                  .add(Roles.BROKER, 0, 1, 2);
+          ClusterTools tools = new ClusterTools(cluster, ApacheRelease.KAFKA_2_7_2)) {
+        layout.start(cluster, 0, 1, 2);
+        runOnZooKeeper(tools, ensemble, "--create --topic t --partitions 3 --replication-factor 3");
+        cluster.topics().awaitInSync("t", BROKERS, PARTITIONS);
+        assertDescribeOutputsMatch(tools, ensemble, 0);
         try (AckedRecordDurabilityVerifier producers =
             new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
           for (boolean killed : new boolean[] {true, false}) {
-            int leader = cluster.leader("t");
+            int leader = cluster.topics().leader("t");
             producers.awaitMore(RECORDS_PER_STEP);
-            ServerProcess victim = brokers.remove(leader);
             if (killed) {
-              victim.kill();
+              cluster.kill(leader);
             } else {
-              victim.stop();
+              cluster.stop(leader);
             }
-            cluster.awaitInSync("t", BROKERS - 1, PARTITIONS);
-            assertDescribeOutputsMatch(cluster, brokers.keySet().iterator().next());
+            cluster.topics().awaitInSync("t", BROKERS - 1, PARTITIONS);
+            assertDescribeOutputsMatch(tools, ensemble, leader == 0 ? 1 : 0);
             producers.awaitMore(RECORDS_PER_STEP);
-            brokers.put(leader, layout.start(cluster, leader));
-            cluster.awaitInSync("t", BROKERS, PARTITIONS);
+            layout.start(cluster, leader);
+            cluster.topics().awaitInSync("t", BROKERS, PARTITIONS);
           }
           int zkLeader = ensemble.awaitLeader();
           ensemble.kill(zkLeader);
           ensemble.awaitLeader();
           producers.awaitMore(RECORDS_PER_STEP);
-          cluster.run(0, ApacheCliTool.TOPICS, "--create --topic late --partitions 3");
-          cluster.awaitInSync("late", 1, PARTITIONS);
+          tools.run(0, ApacheCliTool.TOPICS, "--create --topic late --partitions 3");
+          cluster.topics().awaitInSync("late", 1, PARTITIONS);
           layout.start(ensemble, List.of(zkLeader));
           producers.stopAndVerify();
         }
-        cluster.awaitInSync("t", BROKERS, PARTITIONS);
-        brokers.values().forEach(ServerProcess::stop);
+        cluster.topics().awaitInSync("t", BROKERS, PARTITIONS);
+        cluster.stopAll();
         ReplicaLogAssertions.assertReplicasIdentical(
             List.of(cluster.directory(0), cluster.directory(1), cluster.directory(2)),
             "t",
@@ -99,11 +94,16 @@ class BrokerAndZkFailoverTest {
    * broker.
    */
   private static void assertDescribeOutputsMatch(
-      MixedApacheCastellanKafkaCluster cluster, int broker) {
+      ClusterTools tools, ZkEnsemble ensemble, int broker) {
     String describe = "--describe --topic t";
     assertEquals(
-        partitions(cluster.runOnZooKeeper(ApacheCliTool.TOPICS, describe)),
-        partitions(cluster.run(broker, ApacheCliTool.TOPICS, describe)));
+        partitions(runOnZooKeeper(tools, ensemble, describe)),
+        partitions(tools.run(broker, ApacheCliTool.TOPICS, describe)));
+  }
+
+  private static String runOnZooKeeper(ClusterTools tools, ZkEnsemble ensemble, String options) {
+    return tools.run(
+        ApacheCliTool.TOPICS, List.of(), "--zookeeper " + ensemble.connect() + " " + options);
   }
 
   private static List<String> partitions(String described) {

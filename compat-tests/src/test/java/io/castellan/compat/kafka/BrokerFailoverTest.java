@@ -1,17 +1,17 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import static io.castellan.compat.harness.KafkaServer.APACHE_3_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
+
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
-import io.castellan.testing.FreePorts;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import java.util.TreeMap;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +23,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
 class BrokerFailoverTest {
-  private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int KILLS =
       Integer.getInteger("castellan.kills", CompatibilityMatrix.isFull() ? 100 : 4);
   private static final int PARTITIONS = 3;
@@ -72,53 +71,38 @@ class BrokerFailoverTest {
   void losesNoAcknowledgedRecords(ClusterLayout layout, @TempDir Path directory) {
     long seed = Long.getLong("castellan.seed", System.nanoTime());
     Random random = new Random(seed);
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
-      TreeMap<Integer, ServerProcess> alive = new TreeMap<>();
+    try (KafkaCluster cluster =
+        KafkaCluster.withZooKeeper(directory, BROKER_CONFIG, "minSessionTimeout=1000")
+            .add(Roles.BROKER, 0, 1, 2)) {
       for (int id = 0; id < 3; id++) {
-        alive.put(id, start(cluster, layout, id));
+        start(cluster, layout, id);
       }
-      cluster.createFullyReplicatedTopic("t", PARTITIONS);
+      cluster.topics().createFullyReplicated("t", PARTITIONS);
       try (AckedRecordDurabilityVerifier producers =
           new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
         for (int kill = 0; kill < KILLS; kill++) {
           producers.awaitMore(100);
           int victim = layout.firstVictim + random.nextInt(3 - layout.firstVictim);
-          ServerProcess killed = alive.remove(victim);
-          if (killed != null) {
-            killed.kill();
-          }
-          if (random.nextBoolean() && !alive.isEmpty()) {
+          cluster.kill(victim);
+          if (random.nextBoolean()) {
             producers.awaitMore(1 + random.nextInt(300));
           }
-          for (int id = 0; id < 3; id++) {
-            if (!alive.containsKey(id) && (id == victim || random.nextBoolean())) {
-              alive.put(id, start(cluster, layout, id));
-            }
-          }
+          start(cluster, layout, victim);
         }
         producers.stopAndVerify();
       }
-      cluster.awaitInSync("t", 3, PARTITIONS);
-      alive.values().forEach(ServerProcess::stop);
+      cluster.topics().awaitInSync("t", 3, PARTITIONS);
+      cluster.stopAll();
       ReplicaLogAssertions.assertReplicasIdentical(
           List.of(cluster.directory(0), cluster.directory(1), cluster.directory(2)),
           "t",
           PARTITIONS);
-      zooKeeper.stop();
     } catch (RuntimeException | AssertionError e) {
       throw new AssertionError("seed " + seed, e);
     }
   }
 
-  private static ServerProcess start(
-      MixedApacheCastellanKafkaCluster cluster, ClusterLayout layout, int id) {
-    return layout.brokers.charAt(id) == 'S'
-        ? cluster.startApache(id, APACHE_RELEASE)
-        : cluster.startCastellan(id);
+  private static void start(KafkaCluster cluster, ClusterLayout layout, int id) {
+    cluster.start(layout.brokers.charAt(id) == 'S' ? APACHE_3_4 : CASTELLAN, id);
   }
 }

@@ -1,7 +1,8 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.zk.ZkEnsemble;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,15 +12,14 @@ import org.jspecify.annotations.Nullable;
  * and its brokers.
  */
 enum CastellanApacheServerCombination {
-  ALL_CASTELLAN(null, null),
-  CASTELLAN_ON_APACHE_ZOOKEEPER(ApacheRelease.ZOOKEEPER_3_6_3, null),
-  APACHE_KAFKA_ON_CASTELLAN(null, ApacheRelease.KAFKA_3_4_1);
+  ALL_CASTELLAN(null, KafkaServer.CASTELLAN),
+  CASTELLAN_ON_APACHE_ZOOKEEPER(ApacheRelease.ZOOKEEPER_3_6_3, KafkaServer.CASTELLAN),
+  APACHE_KAFKA_ON_CASTELLAN(null, KafkaServer.APACHE_3_4);
 
   private final @Nullable ApacheRelease zooKeeper;
-  private final @Nullable ApacheRelease broker;
+  private final KafkaServer broker;
 
-  CastellanApacheServerCombination(
-      @Nullable ApacheRelease zooKeeper, @Nullable ApacheRelease broker) {
+  CastellanApacheServerCombination(@Nullable ApacheRelease zooKeeper, KafkaServer broker) {
     this.zooKeeper = zooKeeper;
     this.broker = broker;
   }
@@ -28,7 +28,7 @@ enum CastellanApacheServerCombination {
     ensemble.start(ids, zooKeeper);
   }
 
-  ServerProcess start(MixedApacheCastellanKafkaCluster cluster, int id) {
-    return broker == null ? cluster.startCastellan(id) : cluster.startApache(id, broker);
+  void start(KafkaCluster cluster, int... ids) {
+    cluster.start(broker, ids);
   }
 }

@@ -1,14 +1,18 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.APACHE_3_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestTopics;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -16,7 +20,6 @@ import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
-import io.castellan.testing.FreePorts;
 import io.castellan.testing.RealTimers;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -72,36 +75,35 @@ class CastellanControllingApacheBrokersTest {
       // unset, to test that Castellan detects the version by itself.
       brokerConfig.add("inter.broker.protocol.version=" + protocol);
     }
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, brokerConfig, ApacheRelease.KAFKA_3_4_1)) {
-      ServerProcess castellan = cluster.startCastellan(0);
-      ServerProcess broker1 = cluster.startApache(1, ApacheRelease.KAFKA_3_4_1);
-      ServerProcess broker2 = cluster.startApache(2, ApacheRelease.KAFKA_3_4_1);
-      cluster.createTopic("t", List.of(List.of(1, 2), List.of(2, 1)));
-      cluster.awaitDescribed(
+    try (KafkaCluster cluster =
+            KafkaCluster.withZooKeeper(directory, brokerConfig, "minSessionTimeout=1000")
+                .add(Roles.BROKER, 0, 1, 2);
+        ClusterTools tools = new ClusterTools(cluster, ApacheRelease.KAFKA_3_4_1)) {
+      cluster.start(CASTELLAN, 0);
+      cluster.start(APACHE_3_4, 1);
+      cluster.start(APACHE_3_4, 2);
+      TestTopics topics = cluster.topics();
+      topics.create("t", List.of(List.of(1, 2), List.of(2, 1)));
+      topics.awaitDescribed(
           1, "t", "Leader: 1 Replicas: 1,2 Isr: 1,2", "Leader: 2 Replicas: 2,1 Isr: 2,1");
-      produceAndConsume(cluster, 2, 1);
-      cluster.createTopic("gone", List.of(List.of(1, 2)));
-      cluster.awaitDescribed(1, "gone", "Leader: 1 Replicas: 1,2 Isr: 1,2");
-      cluster.createTopic("alone", List.of(List.of(1)));
-      cluster.awaitDescribed(1, "alone", "Leader: 1 Replicas: 1 Isr: 1");
+      produceAndConsume(tools, 2, 1);
+      topics.create("gone", List.of(List.of(1, 2)));
+      topics.awaitDescribed(1, "gone", "Leader: 1 Replicas: 1,2 Isr: 1,2");
+      topics.create("alone", List.of(List.of(1)));
+      topics.awaitDescribed(1, "alone", "Leader: 1 Replicas: 1 Isr: 1");
 
-      broker1.kill();
-      cluster.awaitDescribed(
+      cluster.kill(1);
+      topics.awaitDescribed(
           2, "t", "Leader: 2 Replicas: 1,2 Isr: 2", "Leader: 2 Replicas: 2,1 Isr: 2");
-      cluster.awaitDescribed(
+      topics.awaitDescribed(
           0, "t", "Leader: 2 Replicas: 1,2 Isr: 2", "Leader: 2 Replicas: 2,1 Isr: 2");
-      produceAndConsume(cluster, 2, 2);
+      produceAndConsume(tools, 2, 2);
       // Delete a topic while broker 1 is down. The broker must delete its replica after it
       // restarts.
-      cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic gone");
+      tools.run(0, ApacheCliTool.TOPICS, "--delete --topic gone");
       assertTrue(containsFile(cluster.directory(1), "gone-0"));
-      broker1 = cluster.startApache(1, ApacheRelease.KAFKA_3_4_1);
-      cluster.awaitDescribed(
+      cluster.start(APACHE_3_4, 1);
+      topics.awaitDescribed(
           1, "t", "Leader: 2 Replicas: 1,2 Isr: 2,1", "Leader: 2 Replicas: 2,1 Isr: 2,1");
       Await.until(
           "broker 1 to delete its replica",
@@ -110,14 +112,13 @@ class CastellanControllingApacheBrokersTest {
       assertKeepsHighWatermarks(cluster.directory(1));
 
       if (CompatibilityMatrix.isFull()) {
-        broker2 = reassignAndRestartBroker(cluster, broker2);
+        reassignAndRestartBroker(cluster, tools);
       }
 
-      cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic t|alone");
+      tools.run(0, ApacheCliTool.TOPICS, "--delete --topic t|alone");
       List.of("t", "alone").forEach(cluster.everyBroker()::awaitNoTopic);
-      assertStoppingBrokerRejectsWritesAfterHandoff(cluster, broker1, broker2);
-      castellan.stop();
-      zooKeeper.stop();
+      assertStoppingBrokerRejectsWritesAfterHandoff(cluster);
+      cluster.stopAll();
     }
   }
 
@@ -126,19 +127,19 @@ class CastellanControllingApacheBrokersTest {
    * can take over. Meanwhile it must reject writes to the partitions whose leadership has already
    * moved, because those writes would be lost.
    */
-  private static void assertStoppingBrokerRejectsWritesAfterHandoff(
-      MixedApacheCastellanKafkaCluster cluster, ServerProcess broker1, ServerProcess broker2)
+  private static void assertStoppingBrokerRejectsWritesAfterHandoff(KafkaCluster cluster)
       throws IOException {
-    cluster.createTopic("goes", List.of(List.of(1, 0)));
-    cluster.createTopic("stays", List.of(List.of(1, 2)));
-    cluster.awaitDescribed(1, "goes", "Leader: 1 Replicas: 1,0 Isr: 1,0");
-    broker2.stop();
-    cluster.awaitDescribed(0, "stays", "Leader: 1 Replicas: 1,2 Isr: 1");
-    CompletableFuture<Duration> stopping = CompletableFuture.supplyAsync(broker1::stop);
-    cluster.awaitDescribed(0, "goes", "Leader: 0 Replicas: 1,0 Isr: 0");
-    cluster.awaitDescribed(1, "goes", "Leader: 0");
+    cluster.topics().create("goes", List.of(List.of(1, 0)));
+    cluster.topics().create("stays", List.of(List.of(1, 2)));
+    cluster.topics().awaitDescribed(1, "goes", "Leader: 1 Replicas: 1,0 Isr: 1,0");
+    cluster.stop(2);
+    cluster.topics().awaitDescribed(0, "stays", "Leader: 1 Replicas: 1,2 Isr: 1");
+    ServerProcess leaving = cluster.process(1);
+    CompletableFuture<Duration> stopping = CompletableFuture.supplyAsync(() -> cluster.stop(1));
+    cluster.topics().awaitDescribed(0, "goes", "Leader: 0 Replicas: 1,0 Isr: 0");
+    cluster.topics().awaitDescribed(1, "goes", "Leader: 0");
     assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER.code(), produce(cluster.port(1), "goes"));
-    broker1.kill();
+    leaving.kill();
     stopping.join();
   }
 
@@ -184,31 +185,31 @@ class CastellanControllingApacheBrokersTest {
    * Reassigns a partition to the Castellan broker, which becomes its leader when the other
    * replica's broker stops.
    */
-  private static ServerProcess reassignAndRestartBroker(
-      MixedApacheCastellanKafkaCluster cluster, ServerProcess broker2) {
+  private static void reassignAndRestartBroker(KafkaCluster cluster, ClusterTools tools) {
     reassign(
         cluster,
+        tools,
         "{\"version\":1,\"partitions\":[{\"topic\":\"t\",\"partition\":0,\"replicas\":[0,2]}]}");
-    cluster.awaitDescribed(
+    TestTopics topics = cluster.topics();
+    topics.awaitDescribed(
         1, "t", "Leader: 2 Replicas: 0,2 Isr: 2,0", "Leader: 2 Replicas: 2,1 Isr: 2,1");
-    broker2.stop();
-    cluster.awaitDescribed(
+    cluster.stop(2);
+    topics.awaitDescribed(
         1, "t", "Leader: 0 Replicas: 0,2 Isr: 0", "Leader: 1 Replicas: 2,1 Isr: 1");
-    produceAndConsume(cluster, 1, 3);
-    ServerProcess restarted = cluster.startApache(2, ApacheRelease.KAFKA_3_4_1);
-    cluster.awaitDescribed(
+    produceAndConsume(tools, 1, 3);
+    cluster.start(APACHE_3_4, 2);
+    topics.awaitDescribed(
         2, "t", "Leader: 0 Replicas: 0,2 Isr: 0,2", "Leader: 1 Replicas: 2,1 Isr: 1,2");
-    return restarted;
   }
 
-  private static void reassign(MixedApacheCastellanKafkaCluster cluster, String plan) {
+  private static void reassign(KafkaCluster cluster, ClusterTools tools, String plan) {
     Path file = cluster.directory(0).resolve("plan.json");
     try {
       Files.writeString(file, plan);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    cluster.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
+    tools.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
   }
 
   private static boolean containsFile(Path directory, String name) {
@@ -219,16 +220,15 @@ class CastellanControllingApacheBrokersTest {
     }
   }
 
-  private static void produceAndConsume(
-      MixedApacheCastellanKafkaCluster cluster, int broker, int times) {
-    cluster.run(
+  private static void produceAndConsume(ClusterTools tools, int broker, int times) {
+    tools.run(
         broker,
         ApacheCliTool.CONSOLE_PRODUCER,
         List.of("one", "two", "three"),
         "--topic t --request-required-acks all");
     assertEquals(
         3L * times,
-        cluster
+        tools
             .run(
                 broker,
                 ApacheCliTool.CONSOLE_CONSUMER,

@@ -1,16 +1,17 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
-import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,15 +63,12 @@ class ConsumerOffsetsTopicCompatTest {
   @MethodSource("releases")
   void groupsOfEveryTypeResumeFromCommittedOffsets(ApacheRelease release, @TempDir Path directory)
       throws IOException {
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, BROKER_CONFIG, ApacheRelease.KAFKA_3_4_1);
+    try (KafkaCluster cluster =
+            KafkaCluster.withZooKeeper(directory, BROKER_CONFIG, "minSessionTimeout=1000")
+                .add(Roles.BROKER, 0);
         KafkaTestSetupClient testClient = new KafkaTestSetupClient();
         KafkaTestSetupClient kafka4Client = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
-      ServerProcess broker = cluster.startCastellan(0);
+      cluster.start(CASTELLAN, 0);
       String bootstrap = cluster.bootstrap();
       testClient.createTopic(bootstrap, TOPIC, PARTITIONS);
       kafka4Client.run(
@@ -88,18 +86,18 @@ class ConsumerOffsetsTopicCompatTest {
         classicGroup.join("all-along", "session.timeout.ms=6000");
         consumerProtocolGroup.join("first", "group.protocol=consumer");
         awaitRead(RECORDS, classicGroup, consumerProtocolGroup);
-        broker.kill();
+        cluster.kill(0);
 
         // kill the KIP-848 consumers too, because the Apache broker that starts next does not
         // support that protocol
         consumerProtocolGroup.killAll();
-        broker = cluster.startApache(0, release);
+        cluster.start(KafkaServer.of(release), 0);
         consumerProtocolGroup.join("second", "session.timeout.ms=6000");
         testClient.write(bootstrap, TOPIC, RECORDS);
         awaitRead(2 * RECORDS, classicGroup, consumerProtocolGroup);
-        broker.kill();
+        cluster.kill(0);
 
-        broker = cluster.startCastellan(0);
+        cluster.start(CASTELLAN, 0);
         testClient.write(bootstrap, TOPIC, RECORDS);
         awaitRead(3 * RECORDS, classicGroup, consumerProtocolGroup);
         consumerProtocolGroup.join("third", "group.protocol=consumer");
@@ -115,8 +113,7 @@ class ConsumerOffsetsTopicCompatTest {
       assertEquals(RECORDS, deliveryCounts.size());
       assertEquals(
           Set.of(4L), Set.copyOf(deliveryCounts.values()), "how often each value was read");
-      broker.stop();
-      zooKeeper.stop();
+      cluster.stopAll();
     }
   }
 

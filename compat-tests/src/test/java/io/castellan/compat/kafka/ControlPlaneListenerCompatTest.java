@@ -1,5 +1,6 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static io.castellan.kafka.protocol.ApiKey.ALTER_PARTITION;
 import static io.castellan.kafka.protocol.ApiKey.FETCH;
 import static io.castellan.kafka.protocol.ApiKey.LEADER_AND_ISR;
@@ -9,10 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaRequestRecorder;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.testing.Await;
@@ -155,24 +157,21 @@ class ControlPlaneListenerCompatTest {
   @MethodSource("layouts")
   void controllerTrafficUsesOnlyControlPlaneListener(
       ClusterLayout layout, @TempDir Path directory) {
-    int port = FreePorts.free();
     List<ReceivedRequests> received =
         List.of(new ReceivedRequests(), new ReceivedRequests(), new ReceivedRequests());
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
-      List<String[]> listeners = new ArrayList<>();
+    try (KafkaCluster cluster =
+        KafkaCluster.withZooKeeper(directory, BROKER_CONFIG, "minSessionTimeout=1000")
+            .add(Roles.BROKER, 0, 1, 2)) {
       for (int id = 0; id < received.size(); id++) {
-        listeners.add(listeners(layout.listenerSetups.get(id), cluster.port(id), received.get(id)));
-        start(cluster, layout, id, listeners.get(id));
+        cluster.configure(
+            id, listeners(layout.listenerSetups.get(id), cluster.port(id), received.get(id)));
+        start(cluster, layout, id);
       }
-      runTopicLifecycle(cluster, () -> start(cluster, layout, 2, listeners.get(2)));
+      runTopicLifecycle(cluster, () -> start(cluster, layout, 2));
       for (int id = received.size() - 1; id >= 0; id--) {
-        cluster.broker(id).stop();
+        cluster.stop(id);
       }
-      zooKeeper.stop();
+      cluster.stopAll();
       for (int id : new int[] {1, 2}) {
         for (ApiKey request : List.of(LEADER_AND_ISR, UPDATE_METADATA, STOP_REPLICA)) {
           received.get(id).assertReceived(request, layout.usesControlPlane(0, id));
@@ -189,23 +188,22 @@ class ControlPlaneListenerCompatTest {
    * Creates a topic, restarts a follower and deletes the topic. This makes the controller send
    * requests to the brokers, and the partition leader send requests to the controller.
    */
-  private static void runTopicLifecycle(
-      MixedApacheCastellanKafkaCluster cluster, Runnable startFollower) {
-    cluster.createTopic("t", List.of(List.of(1, 2, 0), List.of(1, 0, 2)));
-    cluster.awaitInSync("t", 3, PARTITIONS);
+  private static void runTopicLifecycle(KafkaCluster cluster, Runnable startFollower) {
+    cluster.topics().create("t", List.of(List.of(1, 2, 0), List.of(1, 0, 2)));
+    cluster.topics().awaitInSync("t", 3, PARTITIONS);
     try (AckedRecordDurabilityVerifier producers =
         new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
       producers.awaitMore(100);
-      cluster.broker(2).stop();
-      cluster.awaitInSync("t", 2, PARTITIONS);
+      cluster.stop(2);
+      cluster.topics().awaitInSync("t", 2, PARTITIONS);
       producers.awaitMore(100);
       startFollower.run();
       // the partition leader sends AlterPartition to the controller to add the restarted follower
       // to the ISR
-      cluster.awaitInSync("t", 3, PARTITIONS);
+      cluster.topics().awaitInSync("t", 3, PARTITIONS);
       producers.stopAndVerify();
     }
-    cluster.deleteTopics("t");
+    cluster.topics().delete("t");
     Await.until(
         "the replicas to be deleted",
         TIMEOUT,
@@ -240,12 +238,7 @@ class ControlPlaneListenerCompatTest {
     return lines.toArray(new String[0]);
   }
 
-  private static void start(
-      MixedApacheCastellanKafkaCluster cluster, ClusterLayout layout, int id, String... lines) {
-    if (layout.isApache(id)) {
-      cluster.startApache(id, layout.apacheRelease, lines);
-    } else {
-      cluster.startCastellan(id, lines);
-    }
+  private static void start(KafkaCluster cluster, ClusterLayout layout, int id) {
+    cluster.start(layout.isApache(id) ? KafkaServer.of(layout.apacheRelease) : CASTELLAN, id);
   }
 }

@@ -1,18 +1,16 @@
 package io.castellan.compat.kafka;
 
-import static java.util.Objects.requireNonNull;
+import static io.castellan.compat.harness.KafkaServer.APACHE_3_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
-import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,7 +22,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class CoordinatorFailoverCompatTest {
-  private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int FAILOVERS = CompatibilityMatrix.isFull() ? 6 : 1;
 
   /**
@@ -57,15 +54,11 @@ class CoordinatorFailoverCompatTest {
   @ParameterizedTest
   @MethodSource("layouts")
   void offsetsAndTransactionsSurviveCoordinatorFailover(String layout, @TempDir Path directory) {
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
-      Map<Integer, ServerProcess> brokers = new TreeMap<>();
+    try (KafkaCluster cluster =
+        KafkaCluster.withZooKeeper(directory, BROKER_CONFIG, "minSessionTimeout=1000")
+            .add(Roles.BROKER, 0, 1, 2)) {
       for (int id = 0; id < layout.length(); id++) {
-        brokers.put(id, start(cluster, layout, id));
+        start(cluster, layout, id);
       }
       try (ExactlyOnceTopicCopyVerifier copy =
           new ExactlyOnceTopicCopyVerifier(
@@ -77,28 +70,23 @@ class CoordinatorFailoverCompatTest {
               List.of("session.timeout.ms=6000"))) {
         for (int failover = 0; failover < FAILOVERS; failover++) {
           copy.awaitProgress(failover + 1, FAILOVERS + 1);
-          int leader = cluster.leader("__transaction_state");
-          ServerProcess broker = requireNonNull(brokers.get(leader));
+          int leader = cluster.topics().leader("__transaction_state");
           if (failover % 2 == 0) {
-            broker.kill();
+            cluster.kill(leader);
           } else {
-            broker.stop();
+            cluster.stop(leader);
           }
-          brokers.put(leader, start(cluster, layout, leader));
-          cluster.awaitInSync("__transaction_state", 3, 1);
-          cluster.awaitInSync("__consumer_offsets", 3, 1);
+          start(cluster, layout, leader);
+          cluster.topics().awaitInSync("__transaction_state", 3, 1);
+          cluster.topics().awaitInSync("__consumer_offsets", 3, 1);
         }
         copy.awaitCompletionAndVerify();
       }
-      brokers.values().forEach(ServerProcess::stop);
-      zooKeeper.stop();
+      cluster.stopAll();
     }
   }
 
-  private static ServerProcess start(
-      MixedApacheCastellanKafkaCluster cluster, String layout, int id) {
-    return layout.charAt(id) == 'S'
-        ? cluster.startApache(id, APACHE_RELEASE)
-        : cluster.startCastellan(id);
+  private static void start(KafkaCluster cluster, String layout, int id) {
+    cluster.start(layout.charAt(id) == 'S' ? APACHE_3_4 : CASTELLAN, id);
   }
 }

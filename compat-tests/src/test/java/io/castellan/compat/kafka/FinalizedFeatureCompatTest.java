@@ -1,18 +1,19 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
-import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,20 +42,15 @@ class FinalizedFeatureCompatTest {
   @MethodSource("releases")
   void transactionVersion2CannotBeEnabledWhileApacheBrokerIsInCluster(
       ApacheRelease release, @TempDir Path directory) {
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory,
-                "127.0.0.1:" + port,
-                // inter.broker.protocol.version must be that of the oldest broker in a mixed
-                // cluster
-                List.of("zookeeper.session.timeout.ms=6000", "inter.broker.protocol.version=2.7"),
-                release);
+    // inter.broker.protocol.version must be that of the oldest broker in a mixed cluster
+    List<String> config =
+        List.of("zookeeper.session.timeout.ms=6000", "inter.broker.protocol.version=2.7");
+    try (KafkaCluster cluster =
+            KafkaCluster.withZooKeeper(directory, config, "minSessionTimeout=1000")
+                .add(Roles.BROKER, 0, 1);
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_4_4_0)) {
-      ServerProcess castellan = cluster.startCastellan(0);
-      ServerProcess apache = cluster.startApache(1, release);
+      cluster.start(CASTELLAN, 0);
+      cluster.start(KafkaServer.of(release), 1);
       String bootstrap = "127.0.0.1:" + cluster.port(0);
       CliToolResult rejected = features(tools, bootstrap, "upgrade " + FEATURE + "=2");
       assertEquals(1, rejected.exitCode(), rejected::toString);
@@ -62,7 +58,7 @@ class FinalizedFeatureCompatTest {
           (rejected.out() + rejected.err()).contains("incompatible versions for the feature"),
           rejected::toString);
 
-      apache.stop();
+      cluster.stop(1);
       Await.until(
           "the feature upgrade to succeed without the Apache broker",
           Duration.ofSeconds(60),
@@ -71,9 +67,9 @@ class FinalizedFeatureCompatTest {
 
       CliToolResult disabled = features(tools, bootstrap, "disable " + FEATURE);
       assertEquals(0, disabled.exitCode(), disabled::toString);
-      cluster.startApache(1, release).stop();
-      castellan.stop();
-      zooKeeper.stop();
+      cluster.start(KafkaServer.of(release), 1);
+      cluster.stop(1);
+      cluster.stopAll();
     }
   }
 
@@ -81,10 +77,10 @@ class FinalizedFeatureCompatTest {
    * Asserts that an Apache Kafka broker exits with code 1 at startup. A 2.7 broker may first appear
    * to have started, because it opens its listener before it checks the finalized features.
    */
-  private static void assertCannotStart(
-      MixedApacheCastellanKafkaCluster cluster, ApacheRelease release) {
+  private static void assertCannotStart(KafkaCluster cluster, ApacheRelease release) {
     try {
-      assertEquals(1, cluster.startApache(1, release).awaitExit());
+      cluster.start(KafkaServer.of(release), 1);
+      assertEquals(1, cluster.process(1).awaitExit());
     } catch (IllegalStateException exited) {
       assertTrue(
           String.valueOf(exited.getMessage()).startsWith(release.id() + " ended with 1"),

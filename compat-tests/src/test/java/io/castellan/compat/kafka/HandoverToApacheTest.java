@@ -2,8 +2,6 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -11,7 +9,6 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
-import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import io.castellan.testing.RealTimers;
 import io.castellan.testing.ThirdParty;
@@ -46,19 +43,15 @@ class HandoverToApacheTest {
   @Test
   @ZooKeeperOnly
   void inZooKeeperMode() throws Exception {
-    int port = FreePorts.free();
-    ApacheRelease release = ApacheRelease.KAFKA_3_4_1;
-    try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port)) {
-      try (var cluster =
-          new MixedApacheCastellanKafkaCluster(
-              directory,
-              "127.0.0.1:" + port,
-              List.of("inter.broker.protocol.version=3.4", "controlled.shutdown.enable=false"),
-              release)) {
-        cluster.startApache(1, release);
-        assertHandsOverAndReturns(cluster.startCastellan(2), cluster.port(1));
-      }
-      zooKeeper.stop();
+    List<String> config =
+        List.of("inter.broker.protocol.version=3.4", "controlled.shutdown.enable=false");
+    try (KafkaCluster cluster = KafkaCluster.withZooKeeper(directory, config)) {
+      cluster.add(KafkaCluster.Roles.BROKER, 1, 2);
+      cluster.start(KafkaServer.APACHE_3_4, 1);
+      cluster.start(KafkaServer.CASTELLAN, 2);
+      assertHandsOverAndReturns(cluster.process(2), cluster.port(1));
+      cluster.brokers().forEach(cluster::kill);
+      cluster.stopAll();
     }
   }
 
@@ -67,7 +60,8 @@ class HandoverToApacheTest {
   @ValueSource(strings = {"3.6", "4.1"})
   void inKraftMode(String metadataVersion) throws Exception {
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)) {
+        KafkaCluster.kraft(
+            directory, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)) {
       cluster.add(KafkaCluster.Roles.COMBINED, 1).add(KafkaCluster.Roles.BROKER, 2);
       cluster.allowError(EXPECTED_ERRORS);
       // A new node asks for the cluster id, in a request that needs 3.7.

@@ -1,16 +1,26 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
+
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +36,22 @@ class KafkaClusterChaosTest {
   private static final Duration RANDOM_FAULTS =
       Duration.ofSeconds(
           Integer.getInteger("castellan.seconds", CompatibilityMatrix.isFull() ? 600 : 0));
+  private static final int BROKERS = 3;
   private static final int PARTITIONS = 3;
+  private static final String MIN_ISR = "min.insync.replicas=2";
+  private static final List<String> BROKER_CONFIG =
+      List.of(
+          "zookeeper.session.timeout.ms=6000",
+          "replica.lag.time.max.ms=4000",
+          "replica.socket.timeout.ms=3000",
+          "replica.fetch.wait.max.ms=500",
+          "controller.socket.timeout.ms=3000",
+          MIN_ISR,
+          "offsets.topic.replication.factor=3",
+          "transaction.state.log.replication.factor=3",
+          "transaction.state.log.min.isr=2",
+          "transaction.state.log.num.partitions=3",
+          "controlled.shutdown.retry.backoff.ms=1000");
 
   /**
    * The maximum fault duration, chosen so that some faults outlast the ZooKeeper session timeout.
@@ -59,10 +84,11 @@ class KafkaClusterChaosTest {
     long seed = Long.getLong("castellan.seed", System.nanoTime());
     Random random = new Random(seed);
     List<String> history = new ArrayList<>();
-    try (FaultInjectionKafkaCluster faultCluster = new FaultInjectionKafkaCluster(directory)) {
-      MixedApacheCastellanKafkaCluster cluster = faultCluster.cluster();
-      cluster.createFullyReplicatedTopic("t", PARTITIONS);
-      cluster.createFullyReplicatedTopic("tx", PARTITIONS);
+    try (KafkaCluster cluster = cluster(directory);
+        BrokerProxies proxies = new BrokerProxies(cluster)) {
+      cluster.start(CASTELLAN, 0, 1, 2);
+      cluster.topics().createFullyReplicated("t", PARTITIONS);
+      cluster.topics().createFullyReplicated("tx", PARTITIONS);
       try (AckedRecordDurabilityVerifier producers =
               new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS);
           VerifyingConsumer reader = new VerifyingConsumer(cluster.bootstrap(), "t", PARTITIONS);
@@ -84,10 +110,10 @@ class KafkaClusterChaosTest {
         for (int round = 0; round < faults.length || System.nanoTime() < end; round++) {
           boolean first = round < faults.length;
           Fault fault = faults[first ? round : random.nextInt(faults.length)];
-          int broker = random.nextInt(FaultInjectionKafkaCluster.BROKERS);
+          int broker = random.nextInt(BROKERS);
           int durationMs = first ? fault.firstDurationMs : random.nextInt(MAX_FAULT_MS);
           history.add(producers.count() + ": " + fault + " " + broker + " " + durationMs + " ms");
-          injectFault(faultCluster, fault, broker, durationMs);
+          injectFault(cluster, proxies, fault, broker, durationMs);
           transactions.awaitCommit();
           producers.awaitMore(1 + random.nextInt(500));
         }
@@ -95,11 +121,8 @@ class KafkaClusterChaosTest {
         transactionReader.stopAndVerify(transactions.stopAndVerify());
       }
       awaitInSync(cluster);
-      faultCluster.stopAll();
-      List<Path> brokers =
-          IntStream.range(0, FaultInjectionKafkaCluster.BROKERS)
-              .mapToObj(cluster::directory)
-              .toList();
+      cluster.stopAll();
+      List<Path> brokers = cluster.brokers().stream().map(cluster::directory).toList();
       ReplicaLogAssertions.assertReplicasIdentical(brokers, "t", PARTITIONS);
       ReplicaLogAssertions.assertReplicasIdentical(brokers, "tx", PARTITIONS);
     } catch (RuntimeException | AssertionError e) {
@@ -107,74 +130,93 @@ class KafkaClusterChaosTest {
     }
   }
 
-  private static void awaitInSync(MixedApacheCastellanKafkaCluster cluster) {
+  /** Returns a cluster with short timeouts, whose three brokers have not started. */
+  static KafkaCluster cluster(Path directory) {
+    // A KRaft controller keeps its own minimum ISR, which the brokers then follow.
+    String setting = MetadataMode.isKraft() ? MIN_ISR : "minSessionTimeout=1000";
+    return KafkaCluster.withZooKeeper(directory, BROKER_CONFIG, setting).add(Roles.BROKER, 0, 1, 2);
+  }
+
+  private static void awaitInSync(KafkaCluster cluster) {
     for (String topic : List.of("t", "tx", "__transaction_state")) {
-      cluster.awaitInSync(topic, FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
+      cluster.topics().awaitInSync(topic, BROKERS, PARTITIONS);
     }
   }
 
   /** Injects a fault for the given time and then repairs it. */
   private static void injectFault(
-      FaultInjectionKafkaCluster cluster, Fault fault, int broker, int durationMs) {
+      KafkaCluster cluster, BrokerProxies proxies, Fault fault, int broker, int durationMs) {
     switch (fault) {
       case KILL -> {
         cluster.kill(broker);
         sleep(durationMs);
-        cluster.start(broker);
+        cluster.start(CASTELLAN, broker);
       }
       case KILL_ALL -> {
-        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
-          cluster.kill(id);
-        }
-        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
-          cluster.start((broker + id) % FaultInjectionKafkaCluster.BROKERS);
+        cluster.brokers().forEach(cluster::kill);
+        for (int id = 0; id < BROKERS; id++) {
+          cluster.start(CASTELLAN, (broker + id) % BROKERS);
         }
       }
       case REPLACE_DISK -> {
         // kill all brokers and wipe one broker's disk, then restart that broker before the others
-        awaitInSync(cluster.cluster());
-        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
-          cluster.kill(id);
+        awaitInSync(cluster);
+        cluster.brokers().forEach(cluster::kill);
+        replaceDisk(cluster.directory(broker));
+        for (int id = 0; id < BROKERS; id++) {
+          cluster.start(CASTELLAN, (broker + id) % BROKERS);
         }
-        cluster.replaceDisk(broker);
-        for (int id = 0; id < FaultInjectionKafkaCluster.BROKERS; id++) {
-          cluster.start((broker + id) % FaultInjectionKafkaCluster.BROKERS);
-        }
-        awaitInSync(cluster.cluster());
+        awaitInSync(cluster);
       }
       case STOP -> {
         cluster.stop(broker);
         sleep(durationMs);
-        cluster.start(broker);
+        cluster.start(CASTELLAN, broker);
       }
       case PAUSE -> {
-        ServerProcess paused = cluster.broker(broker);
-        if (paused != null) {
-          paused.pause();
-          sleep(durationMs);
-          paused.resume();
-        }
+        ServerProcess paused = cluster.process(broker);
+        paused.pause();
+        sleep(durationMs);
+        paused.resume();
       }
       case UNREACHABLE -> {
-        cluster.interBrokerProxy(broker).dropAllTraffic();
+        proxies.interBroker(broker).dropAllTraffic();
         sleep(durationMs);
-        cluster.interBrokerProxy(broker).restore();
+        proxies.interBroker(broker).restore();
       }
       case RESPONSES_DROPPED -> {
-        cluster.interBrokerProxy(broker).dropResponses();
+        proxies.interBroker(broker).dropResponses();
         sleep(durationMs);
-        cluster.interBrokerProxy(broker).restore();
+        proxies.interBroker(broker).restore();
       }
       case ZOOKEEPER_UNREACHABLE -> {
-        cluster.zooKeeperProxy(broker).dropAllTraffic();
+        proxies.zooKeeper(broker).dropAllTraffic();
         sleep(durationMs);
-        cluster.zooKeeperProxy(broker).restore();
+        proxies.zooKeeper(broker).restore();
       }
       case KILL_ZOOKEEPER -> {
-        cluster.killZooKeeper();
+        cluster.kill(KafkaCluster.ZOOKEEPER);
         sleep(durationMs);
-        cluster.startZooKeeper();
+        cluster.start(CASTELLAN, KafkaCluster.ZOOKEEPER);
       }
+    }
+  }
+
+  /**
+   * Deletes all of a broker's files except the one that stores its ZooKeeper session. Without that
+   * file, the restarted broker would have to wait for its old session to expire.
+   */
+  private static void replaceDisk(Path directory) {
+    try (Stream<Path> files = Files.walk(directory)) {
+      files
+          .filter(file -> !file.endsWith(".castellan_session"))
+          .sorted(Comparator.reverseOrder())
+          .map(Path::toFile)
+          // File.delete skips non-empty directories, so the directory that holds the stored
+          // ZooKeeper session file is kept.
+          .forEach(File::delete);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -13,6 +13,7 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.ZkNodeLauncher;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.EveryBroker;
@@ -225,7 +226,7 @@ class KafkaDataDirCompatTest {
     try (ServerProcess zooKeeper =
         CastellanProcessLauncher.zooKeeper(
             directory.resolve("zookeeper"), port, "minSessionTimeout=1000")) {
-      MixedApacheCastellanKafkaCluster.awaitUnregistered(port, 0);
+      ZkNodeLauncher.awaitUnregistered(port, 0);
       zooKeeper.stop();
     }
   }

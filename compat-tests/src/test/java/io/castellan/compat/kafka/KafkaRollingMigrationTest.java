@@ -1,15 +1,15 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import static io.castellan.compat.harness.KafkaServer.APACHE_3_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
+
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
-import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(ProcessLeakCheck.class)
 @ZooKeeperOnly
 class KafkaRollingMigrationTest {
-  private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int BROKERS = 3;
   private static final int PARTITIONS = 6;
   private static final long RECORDS_PER_STEP = 500;
@@ -36,39 +35,32 @@ class KafkaRollingMigrationTest {
 
   @Test
   void rollingMigrationAndRollbackNeitherLoseNorDuplicateRecords(@TempDir Path directory) {
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, BROKER_CONFIG, APACHE_RELEASE)) {
-      Map<Integer, ServerProcess> brokers = new TreeMap<>();
+    try (KafkaCluster cluster =
+        KafkaCluster.withZooKeeper(directory, BROKER_CONFIG).add(Roles.BROKER, 0, 1, 2)) {
       for (int id = 0; id < BROKERS; id++) {
-        brokers.put(id, cluster.startApache(id, APACHE_RELEASE));
+        cluster.start(APACHE_3_4, id);
       }
-      cluster.createFullyReplicatedTopic("t", PARTITIONS);
-      cluster.createFullyReplicatedTopic("never-written", PARTITIONS);
+      cluster.topics().createFullyReplicated("t", PARTITIONS);
+      cluster.topics().createFullyReplicated("never-written", PARTITIONS);
       try (AckedRecordDurabilityVerifier producers =
           new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
-        for (boolean toCastellan : new boolean[] {true, false}) {
-          for (Map.Entry<Integer, ServerProcess> broker : brokers.entrySet()) {
+        for (KafkaServer next : List.of(CASTELLAN, APACHE_3_4)) {
+          for (int id : cluster.brokers()) {
             producers.awaitMore(RECORDS_PER_STEP);
-            broker.getValue().stop();
+            cluster.stop(id);
             producers.awaitMore(RECORDS_PER_STEP);
-            int id = broker.getKey();
-            broker.setValue(
-                toCastellan ? cluster.startCastellan(id) : cluster.startApache(id, APACHE_RELEASE));
+            cluster.start(next, id);
             producers.awaitMore(RECORDS_PER_STEP);
-            cluster.awaitInSync("t", BROKERS, PARTITIONS);
-            cluster.awaitInSync("never-written", BROKERS, PARTITIONS);
+            cluster.topics().awaitInSync("t", BROKERS, PARTITIONS);
+            cluster.topics().awaitInSync("never-written", BROKERS, PARTITIONS);
           }
         }
         producers.stopAndVerify();
       }
-      cluster.awaitInSync("t", BROKERS, PARTITIONS);
-      brokers.values().forEach(ServerProcess::stop);
+      cluster.topics().awaitInSync("t", BROKERS, PARTITIONS);
+      cluster.stopAll();
       ReplicaLogAssertions.assertReplicasIdentical(
           IntStream.range(0, BROKERS).mapToObj(cluster::directory).toList(), "t", PARTITIONS);
-      zooKeeper.stop();
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.APACHE_3_9;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -7,15 +9,16 @@ import io.castellan.compat.client.ZnodeTreePrinter;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestTopics;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
-import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,9 +74,10 @@ class KafkaZnodeLayoutParityTest {
   @Test
   void castellanWritesSameZnodesAsApacheKafka(@TempDir Path directory) throws Exception {
     List<String> apache =
-        Recordings.lines("kafka/znodes-3.9.2", () -> dumpZnodes(directory.resolve("apache"), true));
+        Recordings.lines(
+            "kafka/znodes-3.9.2", () -> dumpZnodes(directory.resolve("apache"), APACHE_3_9));
     List<String> differences =
-        differences(apache, dumpZnodes(directory.resolve("castellan"), false));
+        differences(apache, dumpZnodes(directory.resolve("castellan"), CASTELLAN));
     List<Pattern> intended = INTENDED_DIFFERENCES.keySet().stream().map(Pattern::compile).toList();
     assertEquals(
         "",
@@ -98,38 +102,30 @@ class KafkaZnodeLayoutParityTest {
         .toList();
   }
 
-  private static List<String> dumpZnodes(Path directory, boolean apache) throws Exception {
-    int port = FreePorts.free();
-    String connect = "127.0.0.1:" + port;
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(Files.createDirectory(directory), port);
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, connect, BROKER_CONFIG, APACHE_RELEASE);
+  private static List<String> dumpZnodes(Path directory, KafkaServer server) throws Exception {
+    try (KafkaCluster cluster =
+            KafkaCluster.withZooKeeper(Files.createDirectory(directory), BROKER_CONFIG)
+                .add(Roles.BROKER, 0, 1);
+        ClusterTools tools = new ClusterTools(cluster, APACHE_RELEASE);
         ApacheCliToolRunner reader = ApacheCliToolRunner.withTestClients(APACHE_RELEASE)) {
-      start(cluster, 0, apache);
-      start(cluster, 1, apache);
+      cluster.start(server, 0);
+      cluster.start(server, 1);
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()))) {
-        runWorkload(cluster, admin, apache);
+        runWorkload(cluster, tools, admin, server);
       }
       CliToolResult dump =
-          reader.run(ZnodeTreePrinter.class.getName(), List.of(connect), List.of(), false);
+          reader.run(
+              ZnodeTreePrinter.class.getName(),
+              List.of(cluster.bootstrapControllers()),
+              List.of(),
+              false);
       assertEquals(0, dump.exitCode(), dump::toString);
-      cluster.broker(1).stop();
-      cluster.broker(0).stop();
-      zooKeeper.stop();
+      cluster.stop(1);
+      cluster.stopAll();
       // The tool clears both brokers' throttles at once, so their notifications come in any order.
       return NormalizedZnodeDump.lines(dump.lines()).stream()
           .map(line -> line.replaceFirst("((09|10) /entity_path = brokers/)[01]", "$1either"))
           .toList();
-    }
-  }
-
-  private static void start(MixedApacheCastellanKafkaCluster cluster, int id, boolean apache) {
-    if (apache) {
-      cluster.startApache(id, APACHE_RELEASE);
-    } else {
-      cluster.startCastellan(id);
     }
   }
 
@@ -138,17 +134,17 @@ class KafkaZnodeLayoutParityTest {
    * need an authorizer.
    */
   private static void runWorkload(
-      MixedApacheCastellanKafkaCluster cluster, Admin admin, boolean apache) throws Exception {
+      KafkaCluster cluster, ClusterTools tools, Admin admin, KafkaServer server) throws Exception {
     EveryBroker brokers = EveryBroker.of(cluster.bootstrap());
     brokers.awaitBrokers(2);
     for (String name : List.of("kept", "moved", "gone")) {
-      cluster.run(
+      tools.run(
           0,
           ApacheCliTool.TOPICS,
           "--create --config retention.ms=3600000 --replica-assignment 0:1,1:0 --topic " + name);
     }
     brokers.awaitTopic("kept");
-    cluster.run(
+    tools.run(
         0,
         ApacheCliTool.TOPICS,
         "--alter --partitions 3 --replica-assignment 0:1,1:0,1:0 --topic kept");
@@ -165,19 +161,18 @@ class KafkaZnodeLayoutParityTest {
             "--entity-type users --entity-name u --entity-type clients --entity-name c"
                 + " --add-config producer_byte_rate=1000000",
             "--entity-type ips --entity-name 10.1.1.1 --add-config connection_creation_rate=100")) {
-      cluster.run(0, ApacheCliTool.CONFIGS, "--alter " + entity);
+      tools.run(0, ApacheCliTool.CONFIGS, "--alter " + entity);
     }
-    cluster.run(
+    tools.run(
         0,
         ApacheCliTool.CONFIGS,
         "--alter --entity-type clients --entity-name c* --delete-config request_percentage");
-    reassign(cluster, admin);
+    reassign(cluster, tools, admin);
 
-    cluster.broker(1).stop();
-    start(cluster, 1, apache);
+    cluster.stop(1);
+    cluster.start(server, 1);
     List.of("kept", "moved", "gone").forEach(brokers::awaitInSync);
-    cluster.run(
-        0, ApacheCliTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
+    tools.run(0, ApacheCliTool.LEADER_ELECTION, "--election-type preferred --all-topic-partitions");
     admin.deleteTopics(List.of("gone")).all().get();
     Await.until(
         "the topic to be deleted",
@@ -186,13 +181,14 @@ class KafkaZnodeLayoutParityTest {
             !ReplicaLogAssertions.hasReplica(cluster.directory(0), "gone-0")
                 && !ReplicaLogAssertions.hasReplica(cluster.directory(1), "gone-0"));
     brokers.awaitNoTopic("gone");
-    cluster.awaitDescribed(
+    TestTopics topics = cluster.topics();
+    topics.awaitDescribed(
         1,
         "kept",
         "Leader: 0 Replicas: 0,1 Isr: 0,1",
         "Leader: 1 Replicas: 1,0 Isr: 0,1",
         "Leader: 1 Replicas: 1,0 Isr: 0,1");
-    cluster.awaitDescribed(
+    topics.awaitDescribed(
         1, "moved", "Leader: 1 Replicas: 1 Isr: 1", "Leader: 0 Replicas: 0,1 Isr: 0,1");
   }
 
@@ -210,7 +206,7 @@ class KafkaZnodeLayoutParityTest {
   }
 
   /** Reassigns one partition away from a broker and reorders the replicas of another. */
-  private static void reassign(MixedApacheCastellanKafkaCluster cluster, Admin admin)
+  private static void reassign(KafkaCluster cluster, ClusterTools tools, Admin admin)
       throws IOException {
     Path file = cluster.directory(0).resolve("plan.json");
     Files.writeString(
@@ -218,12 +214,12 @@ class KafkaZnodeLayoutParityTest {
         "{\"version\":1,\"partitions\":["
             + "{\"topic\":\"moved\",\"partition\":0,\"replicas\":[1]},"
             + "{\"topic\":\"moved\",\"partition\":1,\"replicas\":[0,1]}]}");
-    cluster.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
+    tools.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--execute --reassignment-json-file " + file);
 
     Await.until(
         "the reassignment to complete",
         TIMEOUT,
         () -> admin.listPartitionReassignments().reassignments().get().isEmpty());
-    cluster.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--verify --reassignment-json-file " + file);
+    tools.run(0, ApacheCliTool.REASSIGN_PARTITIONS, "--verify --reassignment-json-file " + file);
   }
 }

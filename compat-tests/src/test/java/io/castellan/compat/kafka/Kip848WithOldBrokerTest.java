@@ -1,18 +1,19 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.APACHE_2_7;
+import static io.castellan.compat.harness.KafkaServer.APACHE_3_9;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
 import io.castellan.testing.Await;
-import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,29 +33,23 @@ class Kip848WithOldBrokerTest {
 
   @Test
   void kip848GroupsAreRejectedUntilOldBrokerIsUpgraded(@TempDir Path directory) throws IOException {
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory,
-                "127.0.0.1:" + port,
-                List.of("zookeeper.session.timeout.ms=6000"),
-                ApacheRelease.KAFKA_2_7_2)) {
-      ServerProcess castellan = cluster.startCastellan(0);
-      ServerProcess old = cluster.startApache(1, ApacheRelease.KAFKA_2_7_2);
-      cluster.createFullyReplicatedTopic("__consumer_offsets", 1);
+    try (KafkaCluster cluster =
+        KafkaCluster.withZooKeeper(
+                directory, List.of("zookeeper.session.timeout.ms=6000"), "minSessionTimeout=1000")
+            .add(Roles.BROKER, 0, 1)) {
+      cluster.start(CASTELLAN, 0);
+      cluster.start(APACHE_2_7, 1);
+      cluster.topics().createFullyReplicated("__consumer_offsets", 1);
       awaitJoinResult(cluster, ErrorCode.UNSUPPORTED_VERSION);
 
-      old.stop();
-      cluster.awaitOnlyIsrMember("__consumer_offsets", 0);
+      cluster.stop(1);
+      cluster.topics().awaitOnlyIsrMember("__consumer_offsets", 0);
       assertEquals(ErrorCode.UNSUPPORTED_VERSION, join(cluster.port(0)));
 
-      ServerProcess newer = cluster.startApache(1, ApacheRelease.KAFKA_3_9_2);
+      cluster.start(APACHE_3_9, 1);
       awaitJoinResult(cluster, ErrorCode.NONE);
-      newer.stop();
-      castellan.stop();
-      zooKeeper.stop();
+      cluster.stop(1);
+      cluster.stopAll();
     }
   }
 
@@ -62,8 +57,7 @@ class Kip848WithOldBrokerTest {
    * Asserts that joining a KIP-848 group returns the expected error code. The join is retried while
    * it fails with any other error.
    */
-  private static void awaitJoinResult(
-      MixedApacheCastellanKafkaCluster cluster, ErrorCode expected) {
+  private static void awaitJoinResult(KafkaCluster cluster, ErrorCode expected) {
     AtomicReference<ErrorCode> lastError = new AtomicReference<>();
     Await.until(
         "a join to return " + expected,

@@ -63,7 +63,7 @@ class KraftBrokerCompatTest {
 
   private final TempServerDirectories workspace = new TempServerDirectories("apache-controller");
   private final KafkaCluster cluster =
-      new KafkaCluster(workspace.directory("cluster"), Voters.STATIC, config())
+      KafkaCluster.kraft(workspace.directory("cluster"), Voters.STATIC, config())
           .add(Roles.CONTROLLER, 1)
           .add(Roles.BROKER, CASTELLAN);
   private final List<Path> logDirs = List.of(workspace.directory("a"), workspace.directory("b"));

@@ -61,7 +61,7 @@ class KraftControllerParityTest {
     config.addAll(ScramClients.SERVER_CONFIG);
     config.add("auto.leader.rebalance.enable=false");
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, Voters.DYNAMIC, config)
+        KafkaCluster.kraft(directory, Voters.DYNAMIC, config)
             .add(Roles.CONTROLLER, 1)
             .add(Roles.BROKER, 2, 3)) {
       // Apache Kafka logs some of the requests that it rejects.

@@ -86,7 +86,7 @@ class KraftDataDirCompatTest {
       throws Exception {
     CompatibilityMatrix.sample(killed);
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, voters, KafkaCluster.LIGHTWEIGHT_CONFIG)
+        KafkaCluster.kraft(directory, voters, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.COMBINED, NODE)) {
       int scramPort = cluster.addScramListener(NODE);
       cluster.configure(NODE, ScramClients.SERVER_CONFIG.toArray(String[]::new));

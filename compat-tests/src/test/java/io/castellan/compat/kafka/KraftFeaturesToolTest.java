@@ -47,7 +47,7 @@ class KraftFeaturesToolTest {
   }
 
   private static KafkaCluster cluster(Path directory) {
-    return new KafkaCluster(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+    return KafkaCluster.kraft(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
         .add(Roles.COMBINED, 1);
   }
 

@@ -36,7 +36,7 @@ class KraftFormatTest {
   void apacheKafkaStartsWithTheFormattedVersionAndUser(
       KafkaServer apache, Voters voters, String release, short level) throws Exception {
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, voters, KafkaCluster.LIGHTWEIGHT_CONFIG)
+        KafkaCluster.kraft(directory, voters, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.COMBINED, 1)) {
       cluster.format(
           KafkaServer.CASTELLAN, "-r", release, "-S", "SCRAM-SHA-256=[name=alice,password=secret]");
@@ -55,7 +55,7 @@ class KraftFormatTest {
   void emptyBrokerLearnsTheClusterIdFromApachesControllerAndLeavesItsDirectoryToApache()
       throws Exception {
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+        KafkaCluster.kraft(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.CONTROLLER, 1)) {
       cluster.format(KafkaServer.APACHE_4_4);
       cluster.start(KafkaServer.APACHE_4_4, 1);

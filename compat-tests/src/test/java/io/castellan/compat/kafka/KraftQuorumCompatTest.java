@@ -73,7 +73,7 @@ class KraftQuorumCompatTest {
     List<String> config = new ArrayList<>(KafkaCluster.LIGHTWEIGHT_CONFIG);
     config.add("metadata.log.max.record.bytes.between.snapshots=1100000");
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, Voters.DYNAMIC, config)
+        KafkaCluster.kraft(directory, Voters.DYNAMIC, config)
             .add(Roles.CONTROLLER, 1)
             .add(Roles.BROKER, BROKER)) {
       // Writing a config settles the initial voters.
@@ -96,7 +96,7 @@ class KraftQuorumCompatTest {
       Await.until("the leader's snapshot", TIMEOUT, () -> !snapshots(cluster, 1).isEmpty());
 
       cluster.start(second, 2);
-      cluster.awaitCaughtUp();
+      cluster.quorum().awaitCaughtUp();
       Path snapshot = snapshots(cluster, 1).get(0);
       assertEquals(-1, Files.mismatch(snapshot, log(cluster, 2).resolve(snapshot.getFileName())));
       assertFalse(Files.exists(log(cluster, 2).resolve("00000000000000000000.log")));
@@ -121,8 +121,8 @@ class KraftQuorumCompatTest {
           status);
 
       assertSucceeds(removeController(cluster, 1, directoryId(cluster, 1)));
-      Await.until("the new controller to lead", TIMEOUT, () -> cluster.leader() == 2);
-      cluster.awaitCaughtUp();
+      Await.until("the new controller to lead", TIMEOUT, () -> cluster.quorum().leader() == 2);
+      cluster.quorum().awaitCaughtUp();
       assertEquals(List.of("1 Observer", "2 Leader", "9 Observer"), replication(cluster));
 
       // A broker without a copy of the log can now get the quotas only from the new controller.
@@ -145,15 +145,15 @@ class KraftQuorumCompatTest {
   void staticVotersBecomeDynamic(
       KafkaServer leader, KafkaServer follower, @TempDir Path directory) {
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+        KafkaCluster.kraft(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.CONTROLLER, 1, 2, 3)) {
       cluster.format(APACHE_4_4);
       cluster.start(leader, 1, 2);
       cluster.start(follower, 3);
-      if (cluster.leader() == 3) {
-        cluster.makeLeader(1);
+      if (cluster.quorum().leader() == 3) {
+        cluster.quorum().makeLeader(1);
       }
-      cluster.awaitCaughtUp();
+      cluster.quorum().awaitCaughtUp();
       // The leader refuses until each voter has reported its directory.
       Await.until(
           "the upgrade",
@@ -173,7 +173,7 @@ class KraftQuorumCompatTest {
           List.of(directoryId(cluster, 1), directoryId(cluster, 2), directoryId(cluster, 3));
       // Apache's leader may respond before it has appended the new voter set.
       Await.eventually(() -> assertEquals(directories, voterDirectories(cluster)));
-      cluster.makeLeader(3);
+      cluster.quorum().makeLeader(3);
       assertEquals(directories, voterDirectories(cluster));
       cluster.stopAll();
     }
@@ -184,16 +184,18 @@ class KraftQuorumCompatTest {
   void controllersJoinByThemselvesUnderEitherLeader(@TempDir Path directory) {
     List<String> config = List.of("controller.quorum.auto.join.enable=true");
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, Voters.DYNAMIC, config).add(Roles.CONTROLLER, 1)) {
+        KafkaCluster.kraft(directory, Voters.DYNAMIC, config).add(Roles.CONTROLLER, 1)) {
       cluster.format(CASTELLAN);
       cluster.start(CASTELLAN, 1);
       cluster.add(Roles.CONTROLLER, 2, 3, 4).format(CASTELLAN);
       cluster.start(APACHE_4_4, 2);
       cluster.start(CASTELLAN, 3);
-      Await.until("three voters", TIMEOUT, () -> cluster.quorum().currentVoters().size() == 3);
-      cluster.makeLeader(2);
+      Await.until(
+          "three voters", TIMEOUT, () -> cluster.quorum().describe().currentVoters().size() == 3);
+      cluster.quorum().makeLeader(2);
       cluster.start(CASTELLAN, 4);
-      Await.until("four voters", TIMEOUT, () -> cluster.quorum().currentVoters().size() == 4);
+      Await.until(
+          "four voters", TIMEOUT, () -> cluster.quorum().describe().currentVoters().size() == 4);
       cluster.stopAll();
     }
   }
@@ -245,7 +247,7 @@ class KraftQuorumCompatTest {
   }
 
   private static List<String> voterDirectories(KafkaCluster cluster) {
-    return cluster.quorum().currentVoters().stream()
+    return cluster.quorum().describe().currentVoters().stream()
         .sorted(Comparator.comparingInt(voter -> voter.replicaId()))
         .map(voter -> voter.replicaDirectoryId().toString())
         .toList();

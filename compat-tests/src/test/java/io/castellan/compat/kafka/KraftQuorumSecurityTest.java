@@ -43,7 +43,7 @@ class KraftQuorumSecurityTest {
       throws Exception {
     CompatibilityMatrix.sample(protocol.equals("SASL_SSL"));
     try (KafkaCluster cluster =
-        new KafkaCluster(directory, Voters.STATIC, config(protocol, directory))
+        KafkaCluster.kraft(directory, Voters.STATIC, config(protocol, directory))
             .add(Roles.COMBINED, 1, 2)
             .add(Roles.CONTROLLER, 3)) {
       String voters =
@@ -60,7 +60,7 @@ class KraftQuorumSecurityTest {
 
       int topics = 0;
       for (int leader : List.of(1, 2, 1)) {
-        cluster.makeLeader(leader);
+        cluster.quorum().makeLeader(leader);
         for (int broker : cluster.brokers()) {
           createTopic(cluster.port(broker), "topic-" + ++topics);
         }

@@ -41,7 +41,7 @@ class KraftRebalanceTest {
   @Test
   void balancesAndDrainsApacheBrokers(@TempDir Path directory) throws Exception {
     try (KafkaCluster cluster =
-            new KafkaCluster(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+            KafkaCluster.kraft(directory, Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
                 .add(Roles.COMBINED, 1)
                 .add(Roles.BROKER, 2, 3);
         Admin admin = cluster.admin()) {

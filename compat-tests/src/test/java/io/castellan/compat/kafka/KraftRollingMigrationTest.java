@@ -101,7 +101,7 @@ class KraftRollingMigrationTest {
     config.add("broker.session.timeout.ms=6000");
     // Each implementation then also starts from snapshots that the other wrote.
     config.add("metadata.log.max.record.bytes.between.snapshots=2800");
-    return new KafkaCluster(directory, voters, config);
+    return KafkaCluster.kraft(directory, voters, config);
   }
 
   /** A cluster that starts on Apache Kafka, and the load on it. */
@@ -134,7 +134,7 @@ class KraftRollingMigrationTest {
 
     /** Kills a node while the given voter, which may be that node, leads the quorum. */
     void killAndReplace(int id, KafkaServer server, int leader) throws Exception {
-      cluster.makeLeader(leader);
+      cluster.quorum().makeLeader(leader);
       awaitInSync();
       producers.awaitMore(RECORDS_PER_STEP);
       cluster.kill(id);
@@ -144,7 +144,7 @@ class KraftRollingMigrationTest {
     private void restart(int id, KafkaServer server) throws Exception {
       awaitProgress();
       cluster.start(server, id);
-      cluster.awaitCaughtUp();
+      cluster.quorum().awaitCaughtUp();
       createTopic("step-" + topicIds.size(), 1);
       awaitInSync();
       awaitProgress();
@@ -181,8 +181,8 @@ class KraftRollingMigrationTest {
       producers.stopAndVerify();
       transactions.stopAndVerify();
       awaitInSync();
-      long committed = cluster.quorum().highWatermark();
-      cluster.awaitCaughtUp();
+      long committed = cluster.quorum().describe().highWatermark();
+      cluster.quorum().awaitCaughtUp();
       cluster.stopAll();
       List<Path> brokers = cluster.brokers().stream().map(cluster::directory).toList();
       ReplicaLogAssertions.assertReplicasIdentical(brokers, "idempotent", PARTITIONS);

@@ -1,11 +1,15 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import static io.castellan.compat.harness.KafkaServer.APACHE_3_4;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
+
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.TestTopics;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
@@ -13,7 +17,6 @@ import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
-import io.castellan.testing.FreePorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -72,23 +75,14 @@ class LogDirFailureParityTest {
     String a = Files.createDirectory(root.resolve("a")).toString();
     String b = Files.createDirectory(root.resolve("b")).toString();
     String dirs = "log.dirs=" + a + "," + b;
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(root, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                root,
-                "127.0.0.1:" + port,
-                List.of("auto.leader.rebalance.enable=false"),
-                ApacheRelease.KAFKA_3_4_1)) {
-      ServerProcess controller =
-          castellanIsController
-              ? cluster.startCastellan(0)
-              : cluster.startApache(0, ApacheRelease.KAFKA_3_4_1);
-      ServerProcess other =
-          castellanIsController
-              ? cluster.startApache(1, ApacheRelease.KAFKA_3_4_1, dirs)
-              : cluster.startCastellan(1, dirs);
+    try (KafkaCluster cluster =
+        KafkaCluster.withZooKeeper(
+                root, List.of("auto.leader.rebalance.enable=false"), "minSessionTimeout=1000")
+            .add(Roles.BROKER, 0, 1)) {
+      KafkaServer other = castellanIsController ? APACHE_3_4 : CASTELLAN;
+      cluster.configure(1, dirs);
+      cluster.start(castellanIsController ? CASTELLAN : APACHE_3_4, 0);
+      cluster.start(other, 1);
       EveryBroker brokers = EveryBroker.of(cluster.bootstrap());
       brokers.awaitBrokers(2);
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()))) {
@@ -99,30 +93,27 @@ class LogDirFailureParityTest {
       }
       brokers.awaitTopic("t");
       produce(cluster);
-      controller.expectLogError(EXPECTED_LOG_ERRORS);
-      other.expectLogError(EXPECTED_LOG_ERRORS);
+      cluster.process(0).expectLogError(EXPECTED_LOG_ERRORS);
+      cluster.process(1).expectLogError(EXPECTED_LOG_ERRORS);
       Path failing = root.resolve(Files.exists(root.resolve("a/t-0")) ? "a" : "b");
       Files.move(failing, root.resolve("gone"));
       // the broker detects the failed log directory only when it writes to it
       produce(cluster);
-      cluster.awaitDescribed(
+      TestTopics topics = cluster.topics();
+      topics.awaitDescribed(
           0, "t", "Leader: 0 Replicas: 1,0 Isr: 0", "Leader: 1 Replicas: 1,0 Isr: 1,0");
-      cluster.awaitDescribed(
+      topics.awaitDescribed(
           1, "t", "Leader: 0 Replicas: 1,0 Isr: 0", "Leader: 1 Replicas: 1,0 Isr: 1,0");
-      other.stop();
+      cluster.stop(1);
       Files.move(root.resolve("gone"), failing);
-      other =
-          castellanIsController
-              ? cluster.startApache(1, ApacheRelease.KAFKA_3_4_1, dirs)
-              : cluster.startCastellan(1, dirs);
+      cluster.start(other, 1);
       brokers.awaitInSync("t");
-      other.stop();
-      controller.stop();
-      zooKeeper.stop();
+      cluster.stop(1);
+      cluster.stopAll();
     }
   }
 
-  private static void produce(MixedApacheCastellanKafkaCluster cluster) throws Exception {
+  private static void produce(KafkaCluster cluster) throws Exception {
     Map<String, Object> config = Map.of("bootstrap.servers", cluster.bootstrap(), "linger.ms", 0);
     try (var producer =
         new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {

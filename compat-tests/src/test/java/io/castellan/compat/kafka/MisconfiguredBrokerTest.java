@@ -1,13 +1,15 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -29,15 +31,13 @@ class MisconfiguredBrokerTest {
 
   @Test
   void misconfiguredBrokerExitsWithExplanation(@TempDir Path directory) throws IOException {
-    int port = FreePorts.free();
-    String connect = "127.0.0.1:" + port;
-    try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, connect, BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
-      cluster.startCastellan(0);
-      cluster.startCastellan(1);
-      cluster.createFullyReplicatedTopic("t", 2);
+    try (KafkaCluster cluster =
+            KafkaCluster.withZooKeeper(directory, BROKER_CONFIG).add(Roles.BROKER, 0, 1);
+        ClusterTools tools = new ClusterTools(cluster, ApacheRelease.KAFKA_3_9_2)) {
+      String connect = cluster.bootstrapControllers();
+      cluster.start(CASTELLAN, 0);
+      cluster.start(CASTELLAN, 1);
+      cluster.topics().createFullyReplicated("t", 2);
       Path duplicateIdDirectory = Files.createDirectory(directory.resolve("stray"));
       assertStartupFails(
           "Cannot register broker ID 0: /brokers/ids/0 is held by ZooKeeper session 0x",
@@ -51,7 +51,7 @@ class MisconfiguredBrokerTest {
                   // broker id to become free
                   "zookeeper.session.timeout.ms=4000"));
 
-      cluster.broker(1).stop();
+      cluster.stop(1);
       assertStartupFails(
           "cluster.id",
           () ->
@@ -62,12 +62,11 @@ class MisconfiguredBrokerTest {
           () ->
               CastellanProcessLauncher.kafka(
                   cluster.directory(1), cluster.port(1), connect, "broker.id=2"));
-      cluster.startCastellan(1);
-      cluster.awaitInSync("t", 2, 2);
-      cluster.run(1, ApacheCliTool.TOPICS, "--delete --topic t");
-      cluster.broker(1).stop();
-      cluster.broker(0).stop();
-      zooKeeper.stop();
+      cluster.start(CASTELLAN, 1);
+      cluster.topics().awaitInSync("t", 2, 2);
+      tools.run(1, ApacheCliTool.TOPICS, "--delete --topic t");
+      cluster.stop(1);
+      cluster.stopAll();
     }
   }
 

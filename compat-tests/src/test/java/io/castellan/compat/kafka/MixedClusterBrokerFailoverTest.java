@@ -1,15 +1,15 @@
 package io.castellan.compat.kafka;
 
-import static java.util.Objects.requireNonNull;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
-import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.common.ElectionType;
@@ -62,10 +61,9 @@ class MixedClusterBrokerFailoverTest {
    * @param castellanIsController whether the controller is a Castellan broker
    */
   record ClusterLayout(ApacheRelease apacheRelease, boolean castellanIsController) {
-    ServerProcess start(MixedApacheCastellanKafkaCluster cluster, int id) {
-      return id < 2 == castellanIsController
-          ? cluster.startCastellan(id)
-          : cluster.startApache(id, apacheRelease);
+    void start(KafkaCluster cluster, int id) {
+      cluster.start(
+          id < 2 == castellanIsController ? CASTELLAN : KafkaServer.of(apacheRelease), id);
     }
   }
 
@@ -86,15 +84,11 @@ class MixedClusterBrokerFailoverTest {
   void mixedCastellanAndApacheClusterLosesNoRecordsWhenBrokersFailOver(
       ClusterLayout layout, @TempDir Path directory) {
     CompatibilityMatrix.sample(layout.equals(new ClusterLayout(ApacheRelease.KAFKA_3_4_1, true)));
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, BROKER_CONFIG, layout.apacheRelease)) {
-      Map<Integer, ServerProcess> brokers = new TreeMap<>();
+    try (KafkaCluster cluster =
+        KafkaCluster.withZooKeeper(directory, BROKER_CONFIG, "minSessionTimeout=1000")
+            .add(Roles.BROKER, 0, 1, 2, 3)) {
       for (int id = 0; id < 4; id++) {
-        brokers.put(id, layout.start(cluster, id));
+        layout.start(cluster, id);
       }
       create(cluster, "t");
       create(cluster, "gone");
@@ -107,13 +101,13 @@ class MixedClusterBrokerFailoverTest {
         for (int leader : new int[] {1, 2}) {
           for (boolean killed : new boolean[] {true, false}) {
             producers.awaitMore(RECORDS_PER_STEP);
-            stopOrKill(requireNonNull(brokers.get(leader)), killed);
+            stopOrKill(cluster, leader, killed);
             producers.awaitMore(RECORDS_PER_STEP);
-            brokers.put(leader, layout.start(cluster, leader));
-            cluster.awaitInSync("t", 2, INITIAL_ASSIGNMENT.size());
+            layout.start(cluster, leader);
+            cluster.topics().awaitInSync("t", 2, INITIAL_ASSIGNMENT.size());
             // Also wait for the second topic's ISR, because the preferred leader election covers
             // all topics and fails if a preferred replica is out of sync.
-            cluster.awaitInSync("gone", 2, INITIAL_ASSIGNMENT.size());
+            cluster.topics().awaitInSync("gone", 2, INITIAL_ASSIGNMENT.size());
             electPreferredLeaders(cluster);
             awaitAssignment(cluster, "t", INITIAL_ASSIGNMENT);
           }
@@ -127,37 +121,36 @@ class MixedClusterBrokerFailoverTest {
         producers.awaitMore(RECORDS_PER_STEP);
         producers.stopAndVerify();
       }
-      brokers.values().forEach(ServerProcess::stop);
+      cluster.stopAll();
       for (int partition = 0; partition < INITIAL_ASSIGNMENT.size(); partition++) {
         ReplicaLogAssertions.assertReplicasIdentical(
             INITIAL_ASSIGNMENT.get(partition).stream().map(cluster::directory).toList(),
             "t-" + partition);
       }
-      zooKeeper.stop();
     }
   }
 
-  private static void stopOrKill(ServerProcess broker, boolean killed) {
+  private static void stopOrKill(KafkaCluster cluster, int id, boolean killed) {
     if (killed) {
-      broker.kill();
+      cluster.kill(id);
     } else {
-      broker.stop();
+      cluster.stop(id);
     }
   }
 
-  private static void create(MixedApacheCastellanKafkaCluster cluster, String topic) {
-    cluster.createTopic(topic, INITIAL_ASSIGNMENT);
+  private static void create(KafkaCluster cluster, String topic) {
+    cluster.topics().create(topic, INITIAL_ASSIGNMENT);
     awaitAssignment(cluster, topic, INITIAL_ASSIGNMENT);
   }
 
-  private static void electPreferredLeaders(MixedApacheCastellanKafkaCluster cluster) {
+  private static void electPreferredLeaders(KafkaCluster cluster) {
     KafkaTestSetupClient.admin(
         cluster.bootstrap(), admin -> admin.electLeaders(ElectionType.PREFERRED, null).all());
   }
 
   /** Waits until each partition has the given replicas and the first one is its leader. */
   private static void awaitAssignment(
-      MixedApacheCastellanKafkaCluster cluster, String topic, List<List<Integer>> assignment) {
+      KafkaCluster cluster, String topic, List<List<Integer>> assignment) {
     cluster
         .everyBroker()
         .awaitPartitions(
@@ -167,15 +160,14 @@ class MixedClusterBrokerFailoverTest {
                 replicas(all).equals(assignment)
                     && all.stream()
                         .allMatch(each -> each.leaderId() == each.replicaNodes().get(0)));
-    cluster.awaitInSync(topic, 2, assignment.size());
+    cluster.topics().awaitInSync(topic, 2, assignment.size());
   }
 
   private static List<List<Integer>> replicas(List<MetadataResponsePartition> partitions) {
     return partitions.stream().map(MetadataResponsePartition::replicaNodes).toList();
   }
 
-  private static void reassign(
-      MixedApacheCastellanKafkaCluster cluster, List<List<Integer>> assignment) {
+  private static void reassign(KafkaCluster cluster, List<List<Integer>> assignment) {
     Map<TopicPartition, Optional<NewPartitionReassignment>> plan = new HashMap<>();
     for (List<Integer> ids : assignment) {
       plan.put(
@@ -191,8 +183,8 @@ class MixedClusterBrokerFailoverTest {
     awaitAssignment(cluster, "t", assignment);
   }
 
-  private static void delete(MixedApacheCastellanKafkaCluster cluster, String topic) {
-    cluster.deleteTopics(topic);
+  private static void delete(KafkaCluster cluster, String topic) {
+    cluster.topics().delete(topic);
     Await.until(
         "all replicas of " + topic + " to be deleted",
         TIMEOUT,

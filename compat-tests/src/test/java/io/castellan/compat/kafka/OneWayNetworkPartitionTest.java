@@ -1,11 +1,13 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
+
+import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,31 +25,28 @@ class OneWayNetworkPartitionTest {
 
   @Test
   void losesNoRecordsAndRestoresIsrAfterResponsesAreDropped(@TempDir Path directory) {
-    try (FaultInjectionKafkaCluster faultCluster = new FaultInjectionKafkaCluster(directory)) {
-      MixedApacheCastellanKafkaCluster cluster = faultCluster.cluster();
-      cluster.createFullyReplicatedTopic("t", PARTITIONS);
-      cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
+    try (KafkaCluster cluster = KafkaClusterChaosTest.cluster(directory);
+        BrokerProxies proxies = new BrokerProxies(cluster)) {
+      cluster.brokers().forEach(id -> cluster.start(CASTELLAN, id));
+      cluster.topics().createFullyReplicated("t", PARTITIONS);
+      cluster.topics().awaitInSync("t", cluster.brokers().size(), PARTITIONS);
       try (AckedRecordDurabilityVerifier producers =
           new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS)) {
         for (int isolated : CompatibilityMatrix.isFull() ? List.of(0, 1) : List.of(0)) {
           producers.awaitMore(100);
-          faultCluster.interBrokerProxy(isolated).dropResponses();
-          cluster.awaitOnlyIsrMember("t", isolated);
+          proxies.interBroker(isolated).dropResponses();
+          cluster.topics().awaitOnlyIsrMember("t", isolated);
           // while this broker is isolated, writes must continue on the partitions that other
           // brokers lead
           producers.awaitMore(100);
-          faultCluster.interBrokerProxy(isolated).restore();
-          cluster.awaitInSync("t", FaultInjectionKafkaCluster.BROKERS, PARTITIONS);
+          proxies.interBroker(isolated).restore();
+          cluster.topics().awaitInSync("t", cluster.brokers().size(), PARTITIONS);
         }
         producers.stopAndVerify();
       }
-      faultCluster.stopAll();
+      cluster.stopAll();
       ReplicaLogAssertions.assertReplicasIdentical(
-          IntStream.range(0, FaultInjectionKafkaCluster.BROKERS)
-              .mapToObj(cluster::directory)
-              .toList(),
-          "t",
-          PARTITIONS);
+          cluster.brokers().stream().map(cluster::directory).toList(), "t", PARTITIONS);
     }
   }
 }

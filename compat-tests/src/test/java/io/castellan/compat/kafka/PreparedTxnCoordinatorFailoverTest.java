@@ -1,14 +1,16 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
+
 import io.castellan.compat.client.LeaderKillingTransactionalProducer;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
-import io.castellan.testing.FreePorts;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,40 +50,39 @@ class PreparedTxnCoordinatorFailoverTest {
   void preparedTransactionsCompleteAfterCoordinatorSwitchesBetweenCastellanAndApache(
       ApacheRelease release, @TempDir Path directory) throws Exception {
     CompatibilityMatrix.sample(release == ApacheRelease.KAFKA_3_4_1);
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, BROKER_CONFIG, ApacheRelease.KAFKA_3_4_1);
+    try (KafkaCluster cluster =
+            KafkaCluster.withZooKeeper(directory, BROKER_CONFIG, "minSessionTimeout=1000")
+                .add(Roles.BROKER, 0, 1);
         KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
-      List<ServerProcess> brokers = List.of(cluster.startCastellan(0), cluster.startCastellan(1));
+      startCastellan(cluster);
       String bootstrap = cluster.bootstrap();
       KafkaTestSetupClient.createTopic(
           bootstrap,
           new NewTopic("__transaction_state", 1, (short) 1)
               .configs(Map.of("cleanup.policy", "compact")));
-      int coordinator = cluster.leader("__transaction_state");
+      int coordinator = cluster.topics().leader("__transaction_state");
       int leader = 1 - coordinator;
-      cluster.createTopic("t", List.of(List.of(leader)));
+      cluster.topics().create("t", List.of(List.of(leader)));
       List<String> committed = new ArrayList<>();
       for (String preparedBy : List.of("castellan", "apache")) {
         LeaderKillingTransactionalProducer.main(
-            new String[] {bootstrap, "t", String.valueOf(brokers.get(leader).pid()), preparedBy});
-        brokers.get(leader).kill();
-        brokers.get(coordinator).kill();
+            new String[] {
+              bootstrap, "t", String.valueOf(cluster.process(leader).pid()), preparedBy
+            });
+        cluster.kill(leader);
+        cluster.kill(coordinator);
         committed.add(preparedBy + "-committed");
-        brokers =
-            preparedBy.equals("castellan")
-                ? startApache(cluster, release, leader)
-                : List.of(cluster.startCastellan(0), cluster.startCastellan(1));
+        if (preparedBy.equals("castellan")) {
+          startApache(cluster, release, leader);
+        } else {
+          startCastellan(cluster);
+        }
         Await.until(
             "completion of the transactions prepared in round '" + preparedBy + "'",
             TIMEOUT,
             () -> testClient.values(bootstrap, "t").equals(Map.of(0, committed)));
       }
-      brokers.forEach(ServerProcess::stop);
-      zooKeeper.stop();
+      cluster.stopAll();
     }
   }
 
@@ -90,11 +91,14 @@ class PreparedTxnCoordinatorFailoverTest {
    * metadata first. Under a new controller, it can load a transaction before it knows the topic,
    * and then completes that without a marker.
    */
-  private static List<ServerProcess> startApache(
-      MixedApacheCastellanKafkaCluster cluster, ApacheRelease release, int leader) {
-    ServerProcess first = cluster.startApache(leader, release);
-    cluster.awaitOnlyIsrMember("t", leader);
-    ServerProcess coordinator = cluster.startApache(1 - leader, release);
-    return leader == 0 ? List.of(first, coordinator) : List.of(coordinator, first);
+  private static void startApache(KafkaCluster cluster, ApacheRelease release, int leader) {
+    cluster.start(KafkaServer.of(release), leader);
+    cluster.topics().awaitOnlyIsrMember("t", leader);
+    cluster.start(KafkaServer.of(release), 1 - leader);
+  }
+
+  private static void startCastellan(KafkaCluster cluster) {
+    cluster.start(CASTELLAN, 0);
+    cluster.start(CASTELLAN, 1);
   }
 }

@@ -1,15 +1,18 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.APACHE_3_9;
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
+
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliTranscriptAssertions;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
-import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -42,25 +45,19 @@ class ReassignmentToolsParityTest {
 
   @Test
   void reassignmentsAndElectionsMatchApacheKafka() {
-    CliTranscriptAssertions.assertEqual("$ ", runScenario(true), runScenario(false));
+    CliTranscriptAssertions.assertEqual("$ ", runScenario(APACHE_3_9), runScenario(CASTELLAN));
   }
 
-  private static String runScenario(boolean useApache) {
+  private static String runScenario(KafkaServer server) {
     StringBuilder transcripts = new StringBuilder();
-    int port = FreePorts.free();
-    String connect = "127.0.0.1:" + port;
     try (TempServerDirectories workspace = new TempServerDirectories("replicas");
-        ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(
-                workspace.directory("zookeeper"), port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                workspace.directory("brokers"),
-                connect,
-                BROKER_CONFIG,
-                ApacheRelease.KAFKA_3_9_2)) {
+        KafkaCluster cluster =
+            KafkaCluster.withZooKeeper(
+                    workspace.directory("brokers"), BROKER_CONFIG, "minSessionTimeout=1000")
+                .add(Roles.BROKER, 0, 1, 2)) {
+      String connect = cluster.bootstrapControllers();
       for (int id = 0; id < 3; id++) {
-        start(cluster, id, useApache);
+        cluster.start(server, id);
       }
       for (ApacheRelease release : RELEASES) {
         try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
@@ -73,22 +70,12 @@ class ReassignmentToolsParityTest {
       try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
         KafkaCliTranscriptRecorder recorder =
             new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + cluster.port(0), connect);
-        runUncleanElection(recorder, cluster, useApache);
+        runUncleanElection(recorder, cluster, server);
         transcripts.append(recorder.transcript());
       }
-      for (int id = 0; id < 3; id++) {
-        cluster.broker(id).stop();
-      }
-      zooKeeper.stop();
+      cluster.stopAll();
     }
     return transcripts.toString();
-  }
-
-  private static ServerProcess start(
-      MixedApacheCastellanKafkaCluster cluster, int id, boolean useApache) {
-    return useApache
-        ? cluster.startApache(id, ApacheRelease.KAFKA_3_9_2)
-        : cluster.startCastellan(id);
   }
 
   /**
@@ -96,28 +83,27 @@ class ReassignmentToolsParityTest {
    * out-of-sync replica the leader.
    */
   private static void runUncleanElection(
-      KafkaCliTranscriptRecorder recorder,
-      MixedApacheCastellanKafkaCluster cluster,
-      boolean useApache) {
+      KafkaCliTranscriptRecorder recorder, KafkaCluster cluster, KafkaServer server) {
     String topic = " --topic lost";
     String unclean = "--election-type unclean --partition 0" + topic;
     recorder.run(ApacheCliTool.TOPICS, "--create --replica-assignment 1:2" + topic);
     recorder.produce(
         List.of("on both"), "--bootstrap-server", "--request-required-acks all" + topic);
-    cluster.broker(2).stop();
-    cluster.awaitOnlyIsrMember("lost", 1);
+    cluster.stop(2);
+    cluster.topics().awaitOnlyIsrMember("lost", 1);
     recorder.produce(List.of("on one"), "--bootstrap-server", topic.strip());
-    cluster.broker(1).kill();
+    cluster.kill(1);
     recorder.await(ApacheCliTool.TOPICS, "--describe" + topic, "Leader: none");
     recorder.run(ApacheCliTool.LEADER_ELECTION, unclean);
-    start(cluster, 2, useApache);
+    cluster.start(server, 2);
     recorder.run(ApacheCliTool.TOPICS, "--describe" + topic);
     recorder.run(ApacheCliTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
     recorder.run(ApacheCliTool.LEADER_ELECTION, unclean);
     recorder.run(ApacheCliTool.TOPICS, "--describe" + topic);
     recorder.produce(List.of("later"), "--bootstrap-server", topic.strip());
-    start(cluster, 1, useApache).expectLogError("Truncating committed records");
-    cluster.awaitInSync("lost", 2, 1);
+    cluster.start(server, 1);
+    cluster.process(1).expectLogError("Truncating committed records");
+    cluster.topics().awaitInSync("lost", 2, 1);
     recorder.run(ApacheCliTool.LEADER_ELECTION, unclean.replace("unclean", "preferred"));
     recorder.run(ApacheCliTool.TOPICS, "--describe" + topic);
     recorder.run(

@@ -1,15 +1,17 @@
 package io.castellan.compat.kafka;
 
+import static io.castellan.compat.harness.KafkaServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
+import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestTopics;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
-import io.castellan.testing.FreePorts;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -68,44 +70,42 @@ class ReplicaInApacheClusterTest {
     ApacheRelease apacheRelease = apacheBrokers.release;
     List<String> brokerConfig = new ArrayList<>(BROKER_CONFIG);
     brokerConfig.add("inter.broker.protocol.version=" + apacheBrokers.protocol);
-    int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
-        MixedApacheCastellanKafkaCluster cluster =
-            new MixedApacheCastellanKafkaCluster(
-                directory, "127.0.0.1:" + port, brokerConfig, apacheRelease)) {
-      ServerProcess controller = cluster.startApache(0, apacheRelease);
-      ServerProcess other = cluster.startApache(1, apacheRelease);
-      ServerProcess castellan = cluster.startCastellan(2);
-      cluster.createTopic("t", List.of(List.of(1, 2, 0), List.of(1, 2, 0), List.of(0, 2, 1)));
-      produce(cluster, 0, 1);
-      cluster.awaitDescribed(2, "t", "Leader: 1", "Leader: 1", "Leader: 0");
+    try (KafkaCluster cluster =
+            KafkaCluster.withZooKeeper(directory, brokerConfig, "minSessionTimeout=1000")
+                .add(Roles.BROKER, 0, 1, 2);
+        ClusterTools tools = new ClusterTools(cluster, apacheRelease)) {
+      cluster.start(KafkaServer.of(apacheRelease), 0);
+      cluster.start(KafkaServer.of(apacheRelease), 1);
+      cluster.start(CASTELLAN, 2);
+      TestTopics topics = cluster.topics();
+      topics.create("t", List.of(List.of(1, 2, 0), List.of(1, 2, 0), List.of(0, 2, 1)));
+      produce(tools, 0, 1);
+      topics.awaitDescribed(2, "t", "Leader: 1", "Leader: 1", "Leader: 0");
 
-      other.kill();
-      cluster.awaitDescribed(
+      cluster.kill(1);
+      topics.awaitDescribed(
           2,
           "t",
           "Leader: 2 Replicas: 1,2,0 Isr: 2,0",
           "Leader: 2 Replicas: 1,2,0 Isr: 2,0",
           "Leader: 0 Replicas: 0,2,1 Isr: 0,2");
-      produce(cluster, 2, 2);
-      other = cluster.startApache(1, apacheRelease);
-      cluster.awaitDescribed(0, "t", "Isr: 2,0,1", "Isr: 2,0,1", "Isr: 0,2,1");
-      produce(cluster, 1, 3);
-      assertEquals(3 * BATCH, consume(cluster, 2, 3 * BATCH));
-      assertEquals(3 * BATCH, consume(cluster, 0, 3 * BATCH));
+      produce(tools, 2, 2);
+      cluster.start(KafkaServer.of(apacheRelease), 1);
+      topics.awaitDescribed(0, "t", "Isr: 2,0,1", "Isr: 2,0,1", "Isr: 0,2,1");
+      produce(tools, 1, 3);
+      assertEquals(3 * BATCH, consume(tools, 2, 3 * BATCH));
+      assertEquals(3 * BATCH, consume(tools, 0, 3 * BATCH));
 
-      castellan.stop();
-      other.stop();
-      controller.stop();
+      cluster.stop(2);
+      cluster.stop(1);
+      cluster.stopAll();
       ReplicaLogAssertions.assertReplicasIdentical(
           List.of(cluster.directory(0), cluster.directory(1), cluster.directory(2)), "t", 3);
-      zooKeeper.stop();
     }
   }
 
-  private static void produce(MixedApacheCastellanKafkaCluster cluster, int broker, int round) {
-    cluster.run(
+  private static void produce(ClusterTools tools, int broker, int round) {
+    tools.run(
         broker,
         ApacheCliTool.CONSOLE_PRODUCER,
         IntStream.range(0, BATCH).mapToObj(i -> "round " + round + " record " + i).toList(),
@@ -113,8 +113,8 @@ class ReplicaInApacheClusterTest {
   }
 
   /** Consumes the topic and returns the number of distinct records. */
-  private static long consume(MixedApacheCastellanKafkaCluster cluster, int broker, int count) {
-    return cluster
+  private static long consume(ClusterTools tools, int broker, int count) {
+    return tools
         .run(
             broker,
             ApacheCliTool.CONSOLE_CONSUMER,

@@ -96,7 +96,7 @@ class StrimziOAuthParityTest {
   private String run(MockAuthorizationServer provider, boolean castellan) throws Exception {
     Path home = Files.createDirectory(dir.resolve(castellan ? "castellan" : "apache"));
     KafkaCluster cluster =
-        new KafkaCluster(home, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+        KafkaCluster.kraft(home, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(KafkaCluster.Roles.COMBINED, 1);
     Map<String, Integer> ports = configure(cluster, provider.url());
     cluster.format(KafkaServer.CASTELLAN);

@@ -2,7 +2,8 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.KafkaCluster;
+import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
@@ -54,13 +55,12 @@ class ZooKeeperQuorumLossTest {
       CastellanApacheServerCombination layout, @TempDir Path directory) {
     try (ZkEnsemble ensemble = new ZkEnsemble(directory)) {
       layout.start(ensemble, ensemble.ids());
-      try (MixedApacheCastellanKafkaCluster cluster =
-          new MixedApacheCastellanKafkaCluster(
-              directory, ensemble.connect(), BROKER_CONFIG, ApacheRelease.KAFKA_3_9_2)) {
-        List<ServerProcess> brokers =
-            IntStream.range(0, BROKERS).mapToObj(id -> layout.start(cluster, id)).toList();
-        cluster.createFullyReplicatedTopic("t", PARTITIONS);
-        cluster.awaitInSync("t", BROKERS, PARTITIONS);
+      try (KafkaCluster cluster =
+          KafkaCluster.onEnsemble(directory, ensemble.connect(), BROKER_CONFIG)
+              .add(Roles.BROKER, 0, 1, 2)) {
+        layout.start(cluster, 0, 1, 2);
+        cluster.topics().createFullyReplicated("t", PARTITIONS);
+        cluster.topics().awaitInSync("t", BROKERS, PARTITIONS);
         try (AckedRecordDurabilityVerifier producers =
                 new AckedRecordDurabilityVerifier(cluster.bootstrap(), "t", PARTITIONS);
             VerifyingConsumer reader =
@@ -82,10 +82,10 @@ class ZooKeeperQuorumLossTest {
           producers.awaitMore(100);
           reader.stopAndVerify(producers.stopAndVerify());
         }
-        cluster.awaitInSync("t", BROKERS, PARTITIONS);
-        // stop() fails if a broker has already exited, so this also checks that all brokers
+        cluster.topics().awaitInSync("t", BROKERS, PARTITIONS);
+        // stopAll() fails if a broker has already exited, so this also checks that all brokers
         // survived the ZooKeeper outage
-        brokers.forEach(ServerProcess::stop);
+        cluster.stopAll();
         ReplicaLogAssertions.assertReplicasIdentical(
             IntStream.range(0, BROKERS).mapToObj(cluster::directory).toList(), "t", PARTITIONS);
       }
@@ -112,13 +112,13 @@ class ZooKeeperQuorumLossTest {
    * fully replicated topic.
    */
   private static void assertClusterHealthy(
-      MixedApacheCastellanKafkaCluster cluster, ZkEnsemble ensemble, String topic) {
+      KafkaCluster cluster, ZkEnsemble ensemble, String topic) {
     ensemble.awaitLeader();
-    cluster.awaitInSync("t", BROKERS, PARTITIONS);
+    cluster.topics().awaitInSync("t", BROKERS, PARTITIONS);
     for (int id = 0; id < BROKERS; id++) {
-      assertTrue(cluster.broker(id).isAlive(), "broker " + id);
+      assertTrue(cluster.process(id).isAlive(), "broker " + id);
     }
-    cluster.createFullyReplicatedTopic(topic, PARTITIONS);
-    cluster.awaitInSync(topic, BROKERS, PARTITIONS);
+    cluster.topics().createFullyReplicated(topic, PARTITIONS);
+    cluster.topics().awaitInSync(topic, BROKERS, PARTITIONS);
   }
 }

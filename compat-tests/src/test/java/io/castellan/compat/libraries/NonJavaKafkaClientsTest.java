@@ -198,7 +198,7 @@ class NonJavaKafkaClientsTest {
   @Test
   void saramaAdministersAKraftNodeWithScramAndAcls() throws Exception {
     try (KafkaCluster cluster =
-        new KafkaCluster(
+        KafkaCluster.kraft(
             WORKSPACE.directory("secured"),
             KafkaCluster.Voters.STATIC,
             KafkaCluster.LIGHTWEIGHT_CONFIG)) {

@@ -98,7 +98,7 @@ class TieredFaultsTest {
   private final SeaweedServer s3 = SeaweedServer.start(workspace.directory("s3"));
   private final S3FaultProxy proxy = new S3FaultProxy(s3.port(), seed);
   private final KafkaCluster cluster =
-      new KafkaCluster(
+      KafkaCluster.kraft(
               workspace.directory("cluster"),
               Voters.STATIC,
               TierConfig.join(

@@ -58,9 +58,10 @@ class TieredMirrorTest {
             TierConfig.directory(Files.createDirectory(root.resolve("new"))),
             TierConfig.prompt(2));
     try (KafkaCluster source =
-            new KafkaCluster(root.resolve("source"), Voters.STATIC, apache).add(Roles.COMBINED, 1);
+            KafkaCluster.kraft(root.resolve("source"), Voters.STATIC, apache)
+                .add(Roles.COMBINED, 1);
         KafkaCluster target =
-            new KafkaCluster(root.resolve("target"), Voters.STATIC, castellan)
+            KafkaCluster.kraft(root.resolve("target"), Voters.STATIC, castellan)
                 .add(Roles.COMBINED, 1)
                 .add(Roles.BROKER, 2)) {
 

@@ -134,7 +134,7 @@ class TieredScenariosTest {
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
   private TempServerDirectories workspace;
   private Store store;
-  private TwoBrokers brokers;
+  private KafkaCluster brokers;
   private Clients clients;
   private int clocks;
 
@@ -152,11 +152,27 @@ class TieredScenariosTest {
     List<String> config =
         TierConfig.join(
             KafkaCluster.LIGHTWEIGHT_CONFIG, SHARE_CONFIG, TierConfig.prompt(2), startStore());
-    brokers =
-        own(
-            subject == Subject.CASTELLAN_ZOOKEEPER
-                ? new TwoBrokers.ZooKeeper(workspace, config)
-                : new TwoBrokers.Kraft(server(), workspace, config));
+    Path directory = workspace.directory("cluster");
+    if (subject == Subject.CASTELLAN_ZOOKEEPER) {
+      brokers =
+          own(
+              KafkaCluster.zooKeeperMode(
+                  directory,
+                  TierConfig.join(List.of("controlled.shutdown.retry.backoff.ms=5000"), config)));
+      brokers.add(Roles.COMBINED, 1).add(Roles.BROKER, 2);
+      // A clean shutdown checks the logs.
+      resources.push(brokers::stopAll);
+      brokers.startAll(server());
+    } else {
+      brokers = own(KafkaCluster.kraft(directory, Voters.STATIC, config));
+      brokers.add(Roles.COMBINED, 1).add(Roles.BROKER, 2);
+      if (subject == Subject.APACHE) {
+        // Apache logs errors whenever a partition is used before its remote metadata is loaded.
+        brokers.allowError(".");
+      }
+      brokers.format(server());
+      brokers.start(server(), 1, 2);
+    }
     clients = own(new Clients(brokers.bootstrap()));
     clients.everyBroker().awaitBrokers(2);
   }
@@ -217,7 +233,7 @@ class TieredScenariosTest {
         "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
             + (subject == Subject.APACHE ? "" : " remote.log.storage.system.enable is false.");
     try (KafkaCluster plain =
-            new KafkaCluster(
+            KafkaCluster.kraft(
                     workspace.directory("plain"), Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
                 .add(Roles.COMBINED, 1);
         Clients other = new Clients(plain.bootstrap())) {
@@ -468,7 +484,7 @@ class TieredScenariosTest {
     TieredTopic whole = tieredTopic("restarted", List.of(2));
     TieredTopic trimmed = tieredTopic("restarted-trimmed", List.of(2));
     trimmed.deleteBefore(4);
-    brokers.restartSecond();
+    brokers.swap(2, server());
     awaitOffsets(whole, "start=0 local=9 tiered=8 pending=9 end=10");
     awaitOffsets(trimmed, "start=4 local=9 tiered=8 pending=9 end=10");
     whole.write(3);
@@ -652,7 +668,7 @@ class TieredScenariosTest {
             "RemoteCopyLagSegments", 0L,
             "RemoteLogSizeBytes", bytes,
             "RemoteLogMetadataCount", 3L);
-    try (JmxClient jmx = JmxClient.attach(brokers.first().pid(), "*:name=*Remote*,*")) {
+    try (JmxClient jmx = JmxClient.attach(brokers.process(1).pid(), "*:name=*Remote*,*")) {
       Await.until(
           "the topic's metrics",
           TIMEOUT,

@@ -45,7 +45,7 @@ class TieredSwapTest {
   private final Path root = workspace.directory("store");
   private final Store store = Store.directory(root);
   private final KafkaCluster cluster =
-      new KafkaCluster(
+      KafkaCluster.kraft(
               workspace.directory("cluster"),
               Voters.STATIC,
               TierConfig.join(

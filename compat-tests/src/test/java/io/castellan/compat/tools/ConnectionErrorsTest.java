@@ -73,7 +73,7 @@ class ConnectionErrorsTest {
     Path own = keys.writePem();
     String trust = "--ca-file " + own;
     try (var cluster =
-        new KafkaCluster(home, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+        KafkaCluster.kraft(home, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(KafkaCluster.Roles.COMBINED, 1)) {
       int plain = cluster.port(1);
       int sasl = cluster.addListener(1, "SASL");

@@ -43,7 +43,7 @@ final class SecuredCluster implements AutoCloseable {
     SelfSignedKeyStore keys = SelfSignedKeyStore.generate(directory, "broker");
     trust = SelfSignedKeyStore.writeTrustStore(directory.resolve("trust.p12"), keys);
     cluster =
-        new KafkaCluster(directory, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
+        KafkaCluster.kraft(directory, KafkaCluster.Voters.STATIC, KafkaCluster.LIGHTWEIGHT_CONFIG)
             .add(KafkaCluster.Roles.COMBINED, 1);
     port = cluster.addListener(1, "SASL_SSL");
     cluster.configure(

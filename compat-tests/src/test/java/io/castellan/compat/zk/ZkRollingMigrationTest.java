@@ -50,7 +50,6 @@ class ZkRollingMigrationTest {
     try (ZkEnsemble ensemble = new ZkEnsemble(directory, 3, 0)) {
       ensemble.start(ensemble.ids(), APACHE_RELEASE);
       ensemble.awaitLeader();
-
       try (ServerProcess broker =
               ApacheServerLauncher.kafka(
                   ApacheRelease.KAFKA_3_4_1,

@@ -39,7 +39,7 @@ final class ClusterLoadBenchmark {
     Map<String, Double> figures = new LinkedHashMap<>();
     try (TempServerDirectories workspace = new TempServerDirectories("bench-cluster");
         KafkaCluster cluster =
-            new KafkaCluster(
+            KafkaCluster.kraft(
                     workspace.directory("cluster"), Voters.STATIC, List.of("min.insync.replicas=2"))
                 .add(Roles.COMBINED, 1, 2, 3)) {
       KraftBenchmark.start(cluster, server);

@@ -98,8 +98,8 @@ final class KraftBenchmark {
       double[] seconds = new double[KILLS];
       for (int kill = 0; kill < KILLS; kill++) {
         createTopic(cluster, "before-" + kill);
-        cluster.awaitCaughtUp();
-        int leader = cluster.leader();
+        cluster.quorum().awaitCaughtUp();
+        int leader = cluster.quorum().leader();
         long startNanos = System.nanoTime();
         cluster.kill(leader);
         createTopic(cluster, "after-" + kill);
@@ -164,7 +164,7 @@ final class KraftBenchmark {
   }
 
   private static KafkaCluster cluster(TempServerDirectories workspace) {
-    return new KafkaCluster(workspace.directory("cluster"), Voters.STATIC, List.of());
+    return KafkaCluster.kraft(workspace.directory("cluster"), Voters.STATIC, List.of());
   }
 
   private static KafkaCluster singleNode(TempServerDirectories workspace, KafkaServer server) {

@@ -123,7 +123,7 @@ final class TieredBenchmark {
     Broker(TempServerDirectories workspace, List<String> tiering) {
       tiered = !tiering.isEmpty();
       cluster =
-          new KafkaCluster(
+          KafkaCluster.kraft(
                   workspace.directory("broker"), Voters.STATIC, TierConfig.join(CONFIG, tiering))
               .add(Roles.COMBINED, 1);
       cluster.useJvmOptions(List.of(System.getenv().getOrDefault("CASTELLAN_OPTS", "")));

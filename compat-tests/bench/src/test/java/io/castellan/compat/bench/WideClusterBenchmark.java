@@ -71,7 +71,7 @@ final class WideClusterBenchmark {
   private static Map<String, Double> measure(KafkaServer server) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-wide");
         KafkaCluster cluster =
-            new KafkaCluster(
+            KafkaCluster.kraft(
                     workspace.directory("cluster"), Voters.STATIC, List.of("min.insync.replicas=2"))
                 .add(Roles.COMBINED, 1, 2, 3)) {
       if (server != CASTELLAN) {
