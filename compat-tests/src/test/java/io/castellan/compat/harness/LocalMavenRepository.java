@@ -99,9 +99,13 @@ final class LocalMavenRepository {
       Path pom = work.resolve("pom.xml");
       Path log = work.resolve("maven.log");
       Files.writeString(pom, pom(missing, work.resolve("copies")));
+      Path options = Files.createDirectory(work.resolve(".mvn"));
       // It keeps the optimizing compiler, without which TLS and checksums are slow.
-      Files.writeString(
-          Files.createDirectory(work.resolve(".mvn")).resolve("jvm.config"), "-Xmx512m");
+      Files.writeString(options.resolve("jvm.config"), "-Xmx512m");
+      // The build's timeouts and retries.
+      Files.copy(
+          CastellanProcessLauncher.home().resolve(".mvn/maven.config"),
+          options.resolve("maven.config"));
       List<String> command = new ArrayList<>(List.of(maven(), "-B", "-f", pom.toString()));
       command.add("-Dmaven.repo.local=" + root);
       Path settings = Path.of(systemProperty("castellan.maven.settings", ""));
@@ -119,7 +123,8 @@ final class LocalMavenRepository {
       maven.destroyForcibly();
       if (!ended || maven.exitValue() != 0) {
         throw new IllegalStateException(
-            "Failed to download Apache release jars with "
+            (ended ? "Failed" : "Timed out after " + FETCH_TIMEOUT_MINUTES + " minutes")
+                + " downloading Apache release jars with "
                 + command
                 + "\n"
                 + ServerLogFileTailReader.of(log, 40));
