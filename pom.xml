@@ -862,6 +862,8 @@
               <castellan.log.burst>0</castellan.log.burst>
               <!-- A run without the slow tests also simulates fewer histories; see Seeds. -->
               <castellan.excluded.tags>${excludedGroups}</castellan.excluded.tags>
+              <!-- CostListener tells the runs of one class apart. -->
+              <castellan.execution>${mojoExecution.executionId}</castellan.execution>
             </systemPropertyVariables>
             <argLine>${surefire.argLine} ${surefire.hostArgs} ${surefire.timeoutArgs}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -941,6 +943,7 @@
       <properties>
         <!-- More than two cores need, because the slow tests often wait for timers or for their turn. -->
         <forkCount>3</forkCount>
+        <error-prone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:ArrayRecordComponent:OFF</error-prone.arg>
         <compat.tests>*Test</compat.tests>
         <excludedGroups/>
       </properties>
@@ -954,7 +957,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:ArrayRecordComponent:OFF</arg>
+                <arg>${error-prone.arg}</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
@@ -994,6 +997,19 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- A module that a change cannot affect; see .ci/select. This must follow the profile ci, whose property it overrides. -->
+    <profile>
+      <id>unchecked</id>
+      <activation>
+        <file>
+          <exists>${castellan.selection}/unchecked${basedir}/skip</exists>
+        </file>
+      </activation>
+      <properties>
+        <!-- An argument cannot be empty, so this repeats another. -->
+        <error-prone.arg>-proc:none</error-prone.arg>
+      </properties>
     </profile>
     <!-- The tests start hundreds of JVMs, and page faults are expensive on a virtual machine. -->
     <profile>

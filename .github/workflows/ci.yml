@@ -1,6 +1,7 @@
 name: CI
 
-# A push or a pull request runs .ci/run. The schedule and a manual start run the full matrix, in parts, and the Helm chart on kind.
+# A push runs .ci/run, and a pull request the part that it can affect.
+# The schedule and a manual start run the full matrix, in parts, and the Helm chart on kind.
 on:
   push:
     branches: [main]
@@ -36,10 +37,11 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          # The upgrade tests compile earlier releases.
+          # The upgrade tests compile earlier releases, and --changed needs the merge base.
           fetch-depth: 0
           persist-credentials: false
       - name: Install the JDK and Maven
+        timeout-minutes: 10
         run: |
           apt-get -q update
           apt-get -qy install --no-install-recommends openjdk-17-jdk-headless maven zstd
@@ -48,6 +50,7 @@ jobs:
           mkdir -p "$HOME/.m2"
           ln -s "$HOME/.m2" ~root/.m2
       - uses: mamba-org/setup-micromamba@v2
+        timeout-minutes: 10
         with:
           init-shell: none
       - uses: actions/cache@v4
@@ -61,8 +64,10 @@ jobs:
             ~/.cache/castellan-serializers-*
           key: downloads-${{ hashFiles('.ci/install') }}-${{ hashFiles('**/pom.xml', '**/*.jars') }}
           restore-keys: downloads-${{ hashFiles('.ci/install') }}-
-      - if: matrix.part == 'ci'
+      - if: github.event_name == 'push'
         run: exec .ci/run
+      - if: github.event_name == 'pull_request'
+        run: exec .ci/run --changed "origin/$GITHUB_BASE_REF"
       - if: matrix.part != 'ci'
         run: |
           .ci/install full-matrix
