@@ -1,9 +1,7 @@
-# Sourced by every script in bin/: builds Castellan where there is no build, finds Java, and knows the flags that it runs with.
+# Sourced by every script in bin/: finds Java and the build, and knows the flags that it runs with.
 # Bash only, so that a second start runs as few other programs as possible.
 
 CASTELLAN_HOME=$(cd -P "${BASH_SOURCE[0]%castellan-env.sh}.." && pwd -P)
-castellan_target=$CASTELLAN_HOME/server/target
-castellan_dist=$castellan_target/dist
 
 say() { printf 'castellan: %s\n' "$*" >&2; }
 
@@ -89,135 +87,6 @@ find_java() {
 
 # ---- The build -------------------------------------------------------------------------------------------------------
 
-# The file that git writes to whenever the checked-out commit changes; empty outside a clone.
-git_log() {
-  local dir=$CASTELLAN_HOME/.git line
-  if [ -f "$dir" ]; then # a worktree: the file says where its directory is
-    IFS= read -r line <"$dir"
-    dir=${line#gitdir: }
-  fi
-  [ ! -f "$dir/logs/HEAD" ] || printf '%s' "$dir/logs/HEAD"
-}
-
-# Whether Maven must run: the jar is missing, or older than a pom or than the last change of the commit.
-jar_is_stale() {
-  local jar=$castellan_target/castellan-server.jar file
-  [ -f "$jar" ] && [ -d "$castellan_target/lib" ] || return 0
-  for file in "$CASTELLAN_HOME"/pom.xml "$CASTELLAN_HOME"/{*,server/modules,server/modules/*}/pom.xml "$(git_log)"; do
-    [ -z "$file" ] || [ ! "$file" -nt "$jar" ] || return 0
-  done
-  return 1
-}
-
-# Whether there is a whole build, of whatever sources.
-dist_is_whole() {
-  local name=""
-  [ -r "$castellan_dist/current" ] && read -r name <"$castellan_dist/current" && [ -f "$castellan_dist/$name/castellan-server.jar" ]
-}
-
-dist_is_current() {
-  dist_is_whole && [ ! "$castellan_target/castellan-server.jar" -nt "$castellan_dist/current" ] && ! jar_is_stale
-}
-
-# One line for each module, and one for every 25 files that Maven fetches.
-show_progress() {
-  local line fetched=0
-  while IFS= read -r line; do
-    case $line in
-      *'Building Castellan'*) say "${line#*] }" ;;
-      *Downloaded*)
-        fetched=$((fetched + 1))
-        [ $((fetched % 25)) -ne 0 ] || say "downloaded $fetched files"
-        ;;
-    esac
-  done
-}
-
-run_maven() {
-  local mvn log=$castellan_target/build.log
-  mvn=$(command -v mvn || true)
-  if [ -z "$mvn" ]; then
-    say "cannot build: mvn is not on the PATH. Install Maven"
-    return 1
-  fi
-  say "building Castellan. This takes about a minute, or longer if Maven must download dependencies. Log: $log"
-  mkdir -p "$castellan_target"
-  if ! (
-    set -o pipefail
-    cd "$CASTELLAN_HOME" && "$mvn" -B -DskipDist -Dmaven.test.skip=true -Dstyle.color=never -pl server -am package 2>&1 </dev/null | tee "$log" | show_progress
-  ); then
-    grep -m 15 ERROR "$log" >&2
-    say "the build failed. Fix the errors in $log and run the command again"
-    return 1
-  fi
-  touch "$castellan_target/castellan-server.jar" # Maven leaves the file alone when nothing has changed
-}
-
-# A server keeps its jars open, so each build gets a directory of its own; the one before stays.
-make_dist() {
-  local name previous="" old version commit=""
-  name=$(date -u +%Y%m%dT%H%M%S)-$$
-  [ ! -f "$castellan_dist/current" ] || read -r previous <"$castellan_dist/current" || true
-  mkdir -p "$castellan_dist/$name/lib" || return 1
-  cp "$castellan_target"/lib/*.jar "$castellan_dist/$name/lib/" || return 1
-  [ ! -d "$castellan_target/resolver-lib" ] || cp -R "$castellan_target/resolver-lib" "$castellan_dist/$name/lib/resolver" || return 1
-  cp "$castellan_target/castellan-server.jar" "$castellan_dist/$name/" || return 1
-  version=$(sed -n '/<artifactId>castellan</,/<version>/s/.*<version>\(.*\)<.*/\1/p' "$CASTELLAN_HOME/pom.xml")
-  [ ! -e "$CASTELLAN_HOME/.git" ] || commit=$(git -C "$CASTELLAN_HOME" describe --always --dirty --exclude '*' 2>/dev/null || true)
-  printf '%s\n' "$version${commit:+-$commit}" >"$castellan_dist/$name/version"
-  printf '%s\n' "$name" >"$castellan_dist/current.$$" && mv "$castellan_dist/current.$$" "$castellan_dist/current" || return 1
-  for old in "$castellan_dist"/*/; do
-    old=${old%/}
-    case ${old##*/} in
-      "$name" | "$previous") ;;
-      *) grep -qs "/${old##*/}/" /proc/[0-9]*/cmdline || rm -rf "$old" ;; # a server may still run from it
-    esac
-  done
-}
-
-# Runs its arguments while no other script does so; the lock ends with the process that holds it.
-with_build_lock() {
-  local dir=$castellan_target
-  mkdir -p "$dir"
-  if command -v flock >/dev/null; then
-    (
-      flock -n 9 || {
-        say "waiting for another process to finish building"
-        flock 9
-      }
-      "$@" 9>&-
-    ) 9>"$dir/build.lock"
-    return
-  fi
-  local holder status
-  until mkdir "$dir/build.lock.d" 2>/dev/null; do
-    holder=$(cat "$dir/build.lock.d/pid" 2>/dev/null || true)
-    if [ -n "$holder" ] && ! kill -0 "$holder" 2>/dev/null; then
-      rm -rf "$dir/build.lock.d" # its holder was killed
-    else
-      sleep 0.2
-    fi
-  done
-  echo $$ >"$dir/build.lock.d/pid"
-  "$@"
-  status=$?
-  rm -rf "$dir/build.lock.d"
-  return $status
-}
-
-# Whether a source file is newer than the jar, committed or not.
-sources_are_newer() {
-  [ -n "$(find "$CASTELLAN_HOME"/{*,server/modules/*}/src/main -type f -newer "$castellan_target/castellan-server.jar" -print -quit 2>/dev/null)" ]
-}
-
-build_if_due() { # asks once more, now that nobody else builds
-  if jar_is_stale || sources_are_newer; then
-    run_maven && make_dist
-  elif ! dist_is_current; then
-    make_dist
-  fi
-}
-
 # The JVM silently rejects an archive once the jars have another path or modification time. The .for file records both.
 archive_is_current() {
   local stamp=$castellan_archive.for jar=""
@@ -225,25 +94,23 @@ archive_is_current() {
   [ "$jar" = "$castellan_jar" ] && [ ! "$stamp" -nt "$castellan_jar" ] && [ ! "$stamp" -ot "$castellan_jar" ]
 }
 
-# Sets castellan_jar, castellan_resolver_lib, castellan_version, castellan_archive and castellan_cache, its directory. Builds only where there
-# is no build: a restart must not wait for Maven, and must not switch to another release just because the checkout has
-# newer sources.
+# Sets castellan_jar, castellan_resolver_lib, castellan_version, castellan_archive and castellan_cache, its directory.
 find_build() {
-  local name
   if is_release; then
     find_release_build
-    return
-  elif ! dist_is_whole; then
-    with_build_lock build_if_due || exit 1
-  elif [ -f "$castellan_target/castellan-server.jar" ] && ! dist_is_current; then
-    say "the sources are newer than this build. Run bin/castellan build to rebuild"
+  else
+    load_checkout
+    find_checkout_build
   fi
-  read -r name <"$castellan_dist/current"
-  castellan_cache=$castellan_dist/$name
-  castellan_jar=$castellan_cache/castellan-server.jar
-  castellan_resolver_lib=$castellan_cache/lib/resolver
-  castellan_archive=$castellan_cache/classes-$java_id.jsa
-  read -r castellan_version <"$castellan_cache/version"
+}
+
+# Defines the functions that build a checkout. Releases do not ship them.
+load_checkout() {
+  if [ ! -f "$CASTELLAN_HOME/libexec/castellan-checkout.sh" ]; then
+    say "$CASTELLAN_HOME/lib/castellan-server.jar is missing. Reinstall Castellan"
+    exit 1
+  fi
+  . "$CASTELLAN_HOME/libexec/castellan-checkout.sh"
 }
 
 # aot_cache_suits OPTIONS: whether a JVM with these options can use an ahead-of-time cache. With an agent, remote JMX or any other

@@ -27,6 +27,7 @@
         <exclude>bin/schema-registry-*</exclude>
         <exclude>config/docker/**</exclude>
         <exclude>config/helm/**</exclude>
+        <exclude>libexec/castellan-checkout.sh</exclude>
         <exclude>libexec/castellan-tools.sh</exclude>
       </excludes>
       <fileMode>0644</fileMode>

@@ -161,6 +161,7 @@ class ReleaseArchiveTest {
       for (String file : List.of("LICENSE", "conf/zoo_sample.cfg", "docs/installation.md")) {
         assertTrue(Files.isRegularFile(archive.home().resolve(file)), file);
       }
+      assertFalse(Files.exists(archive.home().resolve("libexec/castellan-checkout.sh")));
       assertTrue(archive.run("castellan", "tools", "list").contains("kafka-topics.sh"));
       assertTrue(Files.isExecutable(archive.home().resolve("bin/rabbitmq-server")));
       int zooKeeperPort = FreePorts.free();

@@ -2,15 +2,12 @@ package io.castellan.server.scripts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.scripts.ShellScriptRunner.ScriptResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +49,6 @@ class InstalledShellScriptsTest {
     home = dir.resolve("castellan");
     java = dir.resolve("java");
     ShellScriptRunner.install(home);
-    write(home.resolve("pom.xml"), "");
     Path build = home.resolve("server/target/dist/one");
     write(build.resolve("castellan-server.jar"), "");
     write(build.resolve("version"), "1.0-abcdef\n");
@@ -107,57 +103,6 @@ class InstalledShellScriptsTest {
 
     assertTrue(arguments().contains(" -Xmx3g "), arguments());
     assertFalse(arguments().contains(" -Xmx1000m "), arguments());
-  }
-
-  /**
-   * Restarting the server must not require Maven, and must not upgrade the server by rebuilding it
-   * from newer sources.
-   */
-  @Test
-  void launcherWarnsButDoesNotRebuildWhenSourcesAreNewerThanJar() throws Exception {
-    write(home.resolve("server/target/castellan-server.jar"), "");
-    Files.createDirectories(home.resolve("server/target/lib"));
-    Files.setLastModifiedTime(
-        home.resolve("pom.xml"), FileTime.from(Instant.now().plusSeconds(3600)));
-
-    ScriptResult outcome = run(Map.of(), "castellan", "run");
-
-    assertEquals(0, outcome.exitCode(), outcome.err());
-    assertEquals(
-        "castellan: the sources are newer than this build. Run bin/castellan build to rebuild\n",
-        outcome.err());
-    assertTrue(arguments().contains("/dist/one/castellan-server.jar run "), arguments());
-    assertTrue(arguments().contains(" -Dcastellan.version=1.0-abcdef "), arguments());
-  }
-
-  @Test
-  void buildRunsMavenOnlyWhenSourcesChanged() throws Exception {
-    Path target = home.resolve("server/target");
-    Path tools = dir.resolve("tools");
-    Path mvn =
-        write(
-            tools.resolve("mvn"),
-            """
-            #!/bin/sh
-            cd server/target && mkdir -p lib && touch castellan-server.jar lib/a.jar && echo >>built
-            """);
-    assertTrue(mvn.toFile().setExecutable(true));
-    Map<String, String> environment = Map.of("PATH", tools + ":/usr/bin:/bin");
-    Path source = write(home.resolve("server/src/main/java/A.java"), "");
-
-    assertEquals(0, run(environment, "castellan", "build").exitCode());
-    String first = Files.readString(target.resolve("dist/current"));
-    assertEquals(0, run(environment, "castellan", "build").exitCode());
-    assertEquals(1, Files.size(target.resolve("built")));
-    assertEquals(first, Files.readString(target.resolve("dist/current")));
-
-    Files.setLastModifiedTime(source, FileTime.from(Instant.now().plusSeconds(3600)));
-    assertEquals(0, run(environment, "castellan", "build").exitCode());
-    assertEquals(2, Files.size(target.resolve("built")));
-    assertNotEquals(first, Files.readString(target.resolve("dist/current")));
-    assertTrue(
-        Files.exists(target.resolve("dist").resolve(first.strip())),
-        "running servers still use the old build");
   }
 
   @Test

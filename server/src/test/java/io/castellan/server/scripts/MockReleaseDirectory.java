@@ -71,6 +71,7 @@ final class MockReleaseDirectory implements AutoCloseable {
     home = scratch.resolve(homePath);
     java = scratch.resolve("java");
     ShellScriptRunner.install(home);
+    Files.delete(home.resolve("libexec/castellan-checkout.sh"));
     write(home.resolve("conf/zoo_sample.cfg"), "");
     write(home.resolve("lib/castellan-server.jar"), "");
     write(home.resolve("lib/version"), "1.2.3\n");
