@@ -6,7 +6,7 @@
 
   <groupId>io.castellan</groupId>
   <artifactId>castellan</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <packaging>pom</packaging>
   <name>Castellan</name>
   <description>One server that speaks Apache ZooKeeper's and Apache Kafka's protocols.</description>

@@ -1,5 +1,5 @@
 # The Castellan image. Build it from the root of the repository:
-#   docker build -f config/docker/Dockerfile -t castellan:0.5.0 .
+#   docker build -f config/docker/Dockerfile -t castellan:0.6.0 .
 # With --target slim, it lacks Apache's client tools and the parts of Java that Castellan does not use.
 # With --target rabbitmq, it runs rabbitmq-server and replaces rabbitmq:management.
 # With --target zookeeper, it replaces the official ZooKeeper image.

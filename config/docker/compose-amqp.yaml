@@ -6,7 +6,7 @@ name: castellan-amqp
 
 services:
   rabbitmq:
-    image: castellan:0.5.0-rabbitmq
+    image: castellan:0.6.0-rabbitmq
     build:
       context: ../..
       dockerfile: config/docker/Dockerfile

@@ -6,7 +6,7 @@
 name: castellan-cluster
 
 x-node: &node
-  image: castellan:0.5.0
+  image: castellan:0.6.0
   pull_policy: never # the first node builds it
   read_only: true
   tmpfs: [/tmp]

@@ -6,7 +6,7 @@ name: castellan
 
 services:
   castellan:
-    image: castellan:0.5.0
+    image: castellan:0.6.0
     build:
       context: ../..
       dockerfile: config/docker/Dockerfile

@@ -12,7 +12,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>17</maven.compiler.release>
-    <castellan.version>0.5.0</castellan.version>
+    <castellan.version>0.6.0</castellan.version>
     <spring-boot.version>4.2.0</spring-boot.version>
   </properties>
 

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.castellan</groupId>
     <artifactId>castellan-modules</artifactId>
-    <version>0.5.0</version>
+    <version>0.6.0</version>
   </parent>
 
   <artifactId>castellan-operator</artifactId>

@@ -12,7 +12,7 @@ import org.testcontainers.utility.DockerImageName;
  * Runs the Castellan image, with Kafka and ZooKeeper, through Testcontainers 1.20 or later.
  *
  * <pre>{@code
- * try (CastellanContainer castellan = new CastellanContainer("castellan:0.5.0")) {
+ * try (CastellanContainer castellan = new CastellanContainer("castellan:0.6.0")) {
  *   castellan.start();
  *   properties.put("bootstrap.servers", castellan.bootstrapServers());
  * }
@@ -38,7 +38,7 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
 
   /**
    * Creates a Testcontainers container that runs the named Docker image, such as {@code
-   * castellan:0.5.0}.
+   * castellan:0.6.0}.
    */
   public CastellanContainer(String image) {
     this(DockerImageName.parse(image));

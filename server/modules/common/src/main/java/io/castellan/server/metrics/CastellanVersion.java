@@ -6,7 +6,7 @@ package io.castellan.server.metrics;
  */
 public final class CastellanVersion {
   /**
-   * The Castellan version including the commit hash, such as {@code 0.5.0-5f467781}. The start
+   * The Castellan version including the commit hash, such as {@code 0.6.0-5f467781}. The start
    * scripts pass it in the {@code castellan.version} system property. If that property is not set,
    * this is the jar's version, or empty when not running from a jar.
    */

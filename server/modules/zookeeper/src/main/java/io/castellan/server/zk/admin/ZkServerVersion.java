@@ -23,7 +23,7 @@ public final class ZkServerVersion {
       DateTimeFormatter.ofPattern("MM/dd/yyyy HH:mm 'GMT'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   /**
-   * The version string, for example {@code 3.9.6-castellan-0.5.0-5f467781, built on 2026-01-31
+   * The version string, for example {@code 3.9.6-castellan-0.6.0-5f467781, built on 2026-01-31
    * 12:00 UTC}.
    */
   public static final String TEXT = forRelease(TextRelease.R3_9);
