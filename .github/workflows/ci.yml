@@ -60,6 +60,7 @@ jobs:
             ~/.npm
             ~/.cache/castellan-helm
             ~/.cache/castellan-rabbitmq-*
+            ~/.cache/castellan-releases
             ~/.cache/castellan-seaweedfs-*
             ~/.cache/castellan-serializers-*
           key: downloads-${{ hashFiles('.ci/install') }}-${{ hashFiles('**/pom.xml', '**/*.jars') }}

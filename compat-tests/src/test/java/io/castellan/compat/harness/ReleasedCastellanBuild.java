@@ -9,16 +9,16 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.URL;
 import java.net.URLClassLoader;
-import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
@@ -27,9 +27,9 @@ import org.junit.platform.commons.support.AnnotationSupport;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * A released version of Castellan, compiled from this repository's Git history into {@code target/}
- * on first use. It runs on the current versions of the third-party libraries. The console's
- * templates are not compiled, so it serves no pages.
+ * A released version of Castellan, compiled from this repository's Git history on first use, and
+ * kept in {@code ~/.cache/castellan-releases}. It runs on the current versions of the third-party
+ * libraries. The console's templates are not compiled, so it serves no pages.
  *
  * <p>A source archive or a shallow clone lacks the Git history. Tests that need a released version
  * then fail in CI and are skipped elsewhere.
@@ -49,6 +49,18 @@ public enum ReleasedCastellanBuild {
 
   /** The only release that CI compiles. */
   public static final ReleasedCastellanBuild LAST = values()[values().length - 1];
+
+  private static final Path CACHE =
+      Path.of(System.getProperty("user.home"), ".cache", "castellan-releases");
+
+  private static final List<String> JAVAC_OPTIONS =
+      List.of(
+          "-XDstringConcat=inline",
+          "--release=17",
+          "-parameters",
+          "-proc:none",
+          "-encoding",
+          "UTF-8");
 
   /** The sources that need Maven Resolver, ASM or Testcontainers, which this module lacks. */
   private static final Pattern NOT_COMPILED =
@@ -86,32 +98,18 @@ public enum ReleasedCastellanBuild {
 
   /** Returns the counterpart of {@link #currentClasses}. */
   public List<Path> classPath() {
-    return List.of(classes());
+    return List.of(jar());
   }
 
-  /**
-   * Returns the directory with the release's classes and resources, compiling them on first use.
-   */
-  public Path classes() {
-    Path directory = TestResourceLocator.classes().resolveSibling("release-" + commit);
-    Path classes = directory.resolve("classes");
+  /** Returns the jar with the release's classes and resources, compiling them on first use. */
+  public Path jar() {
+    // The jar links only with the libraries that it was compiled against.
+    List<String> inputs = new ArrayList<>(JAVAC_OPTIONS);
+    inputs.add(NOT_COMPILED.pattern());
+    compileLibraries().stream().map(jar -> "" + jar.getFileName()).sorted().forEach(inputs::add);
+    Path jar = CACHE.resolve("%s-%08x.jar".formatted(commit, inputs.hashCode()));
     try {
-      Files.createDirectories(directory);
-      // Only one caller may compile the release. The synchronized block excludes other threads in
-      // this JVM, and the file lock excludes test JVMs that run in parallel.
-      synchronized (ReleasedCastellanBuild.class) {
-        try (FileChannel file =
-                FileChannel.open(
-                    directory.resolve("lock"),
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.WRITE);
-            FileLock lock = file.lock()) {
-          if (lock.isValid() && !Files.isDirectory(classes)) {
-            Files.move(compile(directory), classes);
-          }
-        }
-      }
-      return classes;
+      return BuildCache.get(jar, this::compile);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -223,8 +221,7 @@ public enum ReleasedCastellanBuild {
     return Files.isDirectory(entry) || String.valueOf(entry.getFileName()).startsWith("castellan-");
   }
 
-  private Path compile(Path directory) throws IOException {
-    Path work = Files.createTempDirectory(directory, "build");
+  private Path compile(Path work) throws IOException {
     Path log = work.resolve("log");
     Path archive = work.resolve("sources.zip");
     List<String> export = new ArrayList<>(List.of("git", "archive", "-o", archive.toString()));
@@ -237,21 +234,25 @@ public enum ReleasedCastellanBuild {
       throw new IllegalStateException(
           "Cannot export " + commit + ": " + ServerLogFileTailReader.of(log, 10));
     }
-    runJdkTool(work, log, "jar", "xf", archive.toString());
 
-    Path classes = Files.createDirectory(work.resolve("classes"));
-    try (Stream<Path> files = Files.walk(work)) {
+    Path classes = work.resolve("classes");
+    Path sources = work.resolve("java");
+    try (FileSystem zip = FileSystems.newFileSystem(archive);
+        Stream<Path> files = Files.walk(zip.getPath(""))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        String[] parts = work.relativize(file).toString().split("/src/main/resources/", 2);
-        if (parts.length == 2) {
-          Path resource = classes.resolve(parts[1]);
-          Files.createDirectories(resource.resolveSibling(""));
-          Files.move(file, resource);
-        }
+        String[] parts = file.toString().split("/src/main/resources/", 2);
+        Path copy = parts.length == 2 ? classes.resolve(parts[1]) : sources.resolve(parts[0]);
+        Files.createDirectories(copy.resolveSibling(""));
+        Files.copy(file, copy);
       }
     }
-    javac(work, work, compileLibraries(), classes);
-    return classes;
+    javac(work, sources, compileLibraries(), classes);
+
+    // The JVM archives classes only from jars. This one is not compressed, which speeds up a start.
+    Path jar = work.resolve("release.jar");
+    ToolProvider packer = ToolProvider.findFirst("jar").orElseThrow();
+    assertEquals(0, packer.run(System.out, System.err, "-c0Mf", "" + jar, "-C", "" + classes, "."));
+    return jar;
   }
 
   private static void javac(Path work, Path sources, List<Path> classPath, Path classes)
@@ -265,32 +266,15 @@ public enum ReleasedCastellanBuild {
               .map(name -> '"' + name + '"')
               .toList());
     }
-    runJdkTool(
-        work,
-        work.resolve("log"),
-        "javac",
-        // The trees of all sources stay live, so a heap that has to grow is collected in vain.
-        "-J-Xms1g",
-        "-XDstringConcat=inline",
-        "--release=17",
-        "-parameters",
-        "-proc:none",
-        "-encoding",
-        "UTF-8",
-        "-cp",
-        join(classPath),
-        "-d",
-        classes.toString(),
-        "@sources");
-  }
-
-  private static void runJdkTool(Path directory, Path log, String tool, String... arguments) {
     List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", tool).toString());
-    command.add("-J-XX:+UseSerialGC");
+    command.add(Path.of(System.getProperty("java.home"), "bin", "javac").toString());
+    // The trees of all sources stay live, so a heap that has to grow is collected in vain.
+    command.addAll(List.of("-J-XX:+UseSerialGC", "-J-Xms1g"));
     JavaCommandBuilder.QUICK_START.forEach(option -> command.add("-J" + option));
-    command.addAll(List.of(arguments));
-    assertEquals(0, run(directory, log, command), () -> ServerLogFileTailReader.of(log, 40));
+    command.addAll(JAVAC_OPTIONS);
+    command.addAll(List.of("-cp", join(classPath), "-d", classes.toString(), "@sources"));
+    Path log = work.resolve("log");
+    assertEquals(0, run(work, log, command), () -> ServerLogFileTailReader.of(log, 40));
   }
 
   /** Runs a command and returns its exit code, or 127 if the program does not exist. */

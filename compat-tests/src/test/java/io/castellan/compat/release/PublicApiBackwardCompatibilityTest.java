@@ -74,7 +74,7 @@ class PublicApiBackwardCompatibilityTest {
       }
     }
     try (URLClassLoader loader = ReleasedCastellanBuild.loader(release.classPath())) {
-      return ApiSignature.of(PublicApiScanner.of(release.classes(), loader), loader)
+      return ApiSignature.of(PublicApiScanner.of(release.jar(), loader), loader)
           .textWithout(earlier);
     }
   }

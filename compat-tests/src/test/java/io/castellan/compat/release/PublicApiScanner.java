@@ -9,14 +9,14 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.lang.reflect.WildcardType;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the public API of a build: its entry points and every type that their members expose. */
@@ -35,13 +35,13 @@ final class PublicApiScanner {
 
   private PublicApiScanner() {}
 
-  /** Returns the binary names of the public API's types among the class files in a directory. */
-  static Set<String> of(Path classes, ClassLoader loader)
-      throws IOException, ClassNotFoundException {
+  /** Returns the binary names of the public API's types among the classes in a jar. */
+  static Set<String> of(Path jar, ClassLoader loader) throws IOException, ClassNotFoundException {
     PublicApiScanner api = new PublicApiScanner();
-    try (Stream<Path> files = Files.walk(classes)) {
-      for (Path file : files.filter(f -> f.toString().endsWith(".class")).toList()) {
-        String name = classes.relativize(file).toString().replace(".class", "").replace('/', '.');
+    try (ZipFile zip = new ZipFile(jar.toFile())) {
+      for (String file :
+          zip.stream().map(ZipEntry::getName).filter(f -> f.endsWith(".class")).toList()) {
+        String name = file.replace(".class", "").replace('/', '.');
         if (ENTRY_POINTS.matcher(name).matches() && !name.contains("$")) {
           api.add(Class.forName(name, false, loader));
         }
