@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
+import com.rabbitmq.client.MessageProperties;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +14,10 @@ import java.util.Map;
 /** Fills an AMQP server with what must survive an upgrade, and checks it. */
 public final class AmqpContents {
   private static final String LARGE = "x".repeat(600_000);
+
+  /** Enough of each type to reach all its partitions. */
+  private static final int BACKLOG_QUEUES = 12;
+
   private static final String DEFINITIONS =
       """
       {"vhosts": [{"name": "v"}],
@@ -51,6 +56,50 @@ public final class AmqpContents {
         Messages.awaitReady(channel, queue + "-dead", 1);
         Messages.take(channel, queue);
         Messages.publish(channel, queue, LARGE);
+      }
+    }
+  }
+
+  /**
+   * Makes the log of the definitions and that of each partition long enough for a snapshot, and
+   * adds a tail after the wait.
+   */
+  public static void writeBacklog(AmqpNode node, Runnable awaitSnapshots) throws Exception {
+    for (String letter : List.of("a", "b", "c")) {
+      node.put("global-parameters/history", "{'value':'" + letter + LARGE + "'}");
+    }
+    node.delete("global-parameters/history");
+    try (Connection connection = node.factory().newConnection()) {
+      Channel channel = connection.createChannel();
+      for (QueueType type : QueueType.values()) {
+        for (int i = 0; i < BACKLOG_QUEUES; i++) {
+          channel.queueBind(type.declare(channel, "backlog" + type + i), "amq.fanout", "");
+        }
+      }
+      fanOut(channel, LARGE + LARGE);
+      awaitSnapshots.run();
+      fanOut(channel, "tail");
+    }
+  }
+
+  private static void fanOut(Channel channel, String body) throws Exception {
+    channel.confirmSelect();
+    channel.basicPublish(
+        "amq.fanout", "", MessageProperties.PERSISTENT_BASIC, Messages.bytes(body));
+    channel.waitForConfirmsOrDie(AmqpNode.TIMEOUT_MS);
+  }
+
+  /** Takes the messages that {@link #writeBacklog} has left. */
+  public static void readBacklog(AmqpNode node) throws Exception {
+    List<String> expected = List.of(LARGE + LARGE, "tail");
+    try (Connection connection = node.factory().newConnection()) {
+      Channel channel = connection.createChannel();
+      for (QueueType type : QueueType.values()) {
+        for (int i = 0; i < BACKLOG_QUEUES; i++) {
+          String queue = "backlog" + type + i;
+          Messages.awaitReady(channel, queue, 2);
+          assertTrue(expected.equals(Messages.drain(channel, queue)), queue);
+        }
       }
     }
   }

@@ -347,6 +347,13 @@ class HelmChartTest {
         RenderedHelmChart.export(ReleasedCastellanBuild.FOURTH, directory), values);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", KRAFT + "replicaCount: 1", SECURED + AMQP + KRAFT})
+  void fifthReleaseUpgradesInPlace(String values, @TempDir Path directory) {
+    assertUpgradesInPlace(
+        RenderedHelmChart.export(ReleasedCastellanBuild.FIFTH, directory), values);
+  }
+
   private static void assertUpgradesInPlace(Path released, String values) {
     // With --reuse-values, the installed chart's defaults replace those of the new one.
     Path reusing = released.resolveSibling("reusing");

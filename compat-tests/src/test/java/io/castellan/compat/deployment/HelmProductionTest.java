@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.yaml.snakeyaml.Yaml;
 
 /**
@@ -109,12 +110,13 @@ class HelmProductionTest {
   }
 
   /** That is what "helm upgrade --reuse-values" does. */
-  @Test
-  void featuresAreTheSameWithTheLastReleasesDefaults() throws IOException {
+  @ParameterizedTest
+  @EnumSource(from = "FOURTH")
+  void featuresAreTheSameWithAReleasesDefaults(ReleasedCastellanBuild release) throws IOException {
     Path chart = directory.resolve("chart");
     ExternalCommand.of("cp", "-r", CHART.toString(), chart.toString()).output();
     Files.copy(
-        RenderedHelmChart.export(ReleasedCastellanBuild.LAST, directory).resolve("values.yaml"),
+        RenderedHelmChart.export(release, directory).resolve("values.yaml"),
         chart.resolve("values.yaml"),
         StandardCopyOption.REPLACE_EXISTING);
     String values =
@@ -286,13 +288,13 @@ class HelmProductionTest {
         .output();
   }
 
-  @Test
-  void policyByItselfClosesOnlyTheInternalPorts() {
+  @ParameterizedTest
+  @EnumSource(from = "FOURTH")
+  void policyByItselfClosesOnlyTheInternalPorts(ReleasedCastellanBuild release) {
     RenderedHelmChart chart = RenderedHelmChart.of("networkPolicy: {enabled: true}");
     NetworkPeer broker = NetworkPeer.of(chart.named("StatefulSet", "castellan"));
     RenderedHelmChart released =
-        RenderedHelmChart.of(
-            RenderedHelmChart.export(ReleasedCastellanBuild.LAST, directory), "{}");
+        RenderedHelmChart.of(RenderedHelmChart.export(release, directory), "{}");
 
     for (YamlNode own :
         List.of(released.drainCheck(), released.named("StatefulSet", "castellan"))) {

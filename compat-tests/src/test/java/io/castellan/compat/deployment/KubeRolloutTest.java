@@ -5,6 +5,7 @@ import static io.castellan.compat.deployment.HelmRelease.mode;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -98,8 +99,8 @@ class KubeRolloutTest {
   }
 
   @Test
-  void lastReleaseWithABrokenPodIsUpgradedAsTheRefusalSays() {
-    release.installReleased(mode(true));
+  void fourthChartWithABrokenPodIsUpgradedAsTheRefusalSays() {
+    release.installReleased(ReleasedCastellanBuild.FOURTH, mode(true));
     ChartLoad load = release.startLoad();
     breakPod(0);
     String refusal = release.upgradeCommand().run().err();

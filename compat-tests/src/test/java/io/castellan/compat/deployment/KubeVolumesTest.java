@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.List;
@@ -54,7 +55,7 @@ class KubeVolumesTest {
 
   @Test
   void growthCanBeRefusedRepeatedAndRolledBack() {
-    release.installReleased("replicaCount: 1", SMALL);
+    release.installReleased(ReleasedCastellanBuild.FOURTH, "replicaCount: 1", SMALL);
     assumeTrue(canExpand(), "The default storage class cannot expand volumes");
     release.upgrade("persistence: {size: 1024Mi}");
     Map<Integer, String> containers = release.containerIds();

@@ -45,7 +45,10 @@ public enum ReleasedCastellanBuild {
   THIRD("0.3", "7cb5ef84522608f02c9ead75ef888fda41bdf1b0"),
 
   /** Release 0.4, which added AMQP's tagged fields, the guards' files, backups and the balancer. */
-  FOURTH("0.4", "623e89341c28af42711ae51664c395e58223b39d");
+  FOURTH("0.4", "623e89341c28af42711ae51664c395e58223b39d"),
+
+  /** Release 0.5, which added the state file, AMQP's snapshots, encrypted backups and MQTT. */
+  FIFTH("0.5", "a572f1afcc0417b69b03b2dd95df2f4166d03a5f");
 
   /** The only release that CI compiles. */
   public static final ReleasedCastellanBuild LAST = values()[values().length - 1];

@@ -73,6 +73,11 @@ final class MqttScript {
     }
   }
 
+  /** Returns the packet ids of the held messages by payload, to which a caller may add. */
+  Map<String, Integer> heldIds() {
+    return heldIds;
+  }
+
   private String expand(String line) {
     String text =
         line.replaceAll("(\\d*)\\|(\\d+)", level == 5 ? "$2" : "$1")

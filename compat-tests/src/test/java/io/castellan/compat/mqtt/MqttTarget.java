@@ -40,6 +40,11 @@ final class MqttTarget implements AutoCloseable {
     return new MqttTarget(vhost.node().port(ProtocolPlugin.MQTT), vhost, null);
   }
 
+  /** The default vhost of a running server. */
+  static MqttTarget onPort(int port) {
+    return new MqttTarget(port, null, null);
+  }
+
   static MqttTarget mosquitto(Path directory) throws IOException {
     ThirdParty.require(
         Files.isExecutable(MOSQUITTO), "Mosquitto is not installed (Debian: mosquitto)");

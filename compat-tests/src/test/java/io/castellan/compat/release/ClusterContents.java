@@ -163,25 +163,33 @@ final class ClusterContents {
             .filter(entry -> entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG)
             .forEach(entry -> lines.add(topic.name() + " " + entry.name() + "=" + entry.value()));
       }
-      admin
-          .describeAcls(AclBindingFilter.ANY)
-          .values()
-          .get()
-          .forEach(acl -> lines.add(acl.toString()));
-      admin
-          .describeClientQuotas(ClientQuotaFilter.all())
-          .entities()
-          .get()
-          .forEach((entity, quotas) -> lines.add(new TreeMap<>(entity.entries()) + " " + quotas));
-      admin
-          .describeUserScramCredentials()
-          .all()
-          .get()
-          .values()
-          .forEach(user -> lines.add(user.toString()));
+      lines.addAll(access(admin));
     }
     Collections.sort(lines);
     lines.addAll(records());
+    return lines;
+  }
+
+  /** Returns the ACLs, quotas and SCRAM users. */
+  static List<String> access(Admin admin) throws Exception {
+    List<String> lines = new ArrayList<>();
+    admin
+        .describeAcls(AclBindingFilter.ANY)
+        .values()
+        .get()
+        .forEach(acl -> lines.add(acl.toString()));
+    admin
+        .describeClientQuotas(ClientQuotaFilter.all())
+        .entities()
+        .get()
+        .forEach((entity, quotas) -> lines.add(new TreeMap<>(entity.entries()) + " " + quotas));
+    admin
+        .describeUserScramCredentials()
+        .all()
+        .get()
+        .values()
+        .forEach(user -> lines.add(user.toString()));
+    Collections.sort(lines);
     return lines;
   }
 
@@ -195,6 +203,11 @@ final class ClusterContents {
     assertTrue(lines.stream().anyMatch(line -> line.endsWith("'by fill'")));
     lines.addAll(transactions());
     return lines;
+  }
+
+  /** Returns the records and the committed offsets of a topic that another writer has filled. */
+  List<String> records(String topic) {
+    return consume("readers", List.of(topic), ClusterContents::describe);
   }
 
   private List<String> transactions() {

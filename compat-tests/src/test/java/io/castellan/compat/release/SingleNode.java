@@ -7,14 +7,17 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.amqp.Product;
+import io.castellan.compat.amqp.ProtocolPlugin;
 import io.castellan.compat.client.ZnodeTestDataWriter;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.mqtt.MqttContents;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +68,7 @@ final class SingleNode implements AutoCloseable {
 
   private final int kafkaPort = FreePorts.free();
   private final int metadataPort = FreePorts.free();
+  final int mqttPort = FreePorts.free();
   final String bootstrap = "127.0.0.1:" + kafkaPort;
 
   /** The address of the ZooKeeper server or the controller. */
@@ -151,6 +155,13 @@ final class SingleNode implements AutoCloseable {
             "management.tcp.port = " + amqp.httpPort()));
     configure("castellan.amqp.enable=true", "castellan.amqp.config.file=rabbitmq.conf");
     ready = ready.and(() -> amqp.http("GET", "overview", "").status() == 200);
+  }
+
+  void enableMqtt() throws IOException {
+    Files.writeString(directory.resolve("enabled_plugins"), "[rabbitmq_management,rabbitmq_mqtt].");
+    List<String> lines = new ArrayList<>(ProtocolPlugin.MQTT.listener(mqttPort));
+    lines.add(MqttContents.ENDLESS_SESSIONS);
+    Files.write(directory.resolve("rabbitmq.conf"), lines, StandardOpenOption.APPEND);
   }
 
   /** Starts a release without any data. */

@@ -1,8 +1,10 @@
 package io.castellan.compat.release;
 
 import static io.castellan.compat.harness.ReleasedCastellanBuild.currentClasses;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,12 +12,15 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.compat.amqp.AmqpContents;
 import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.client.TopicTestDataWriter;
+import io.castellan.compat.deployment.ExternalCommand;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.mqtt.MqttContents;
 import io.castellan.compat.release.SingleNode.Layout;
 import io.castellan.compat.tier.TierConfig;
 import io.castellan.testing.Await;
@@ -28,8 +33,10 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPairGenerator;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -57,8 +64,15 @@ class StoredDataTest {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private static final String STORED = "stored";
+  private static final String ENCRYPTED = "data/backups";
+  private static final String KEY = "data/key.pem";
+  private static final String FED_QUEUE =
+      """
+      {"queues": [{"vhost": "/", "name": "fed", "durable": true,
+                   "arguments": {"x-kafka-topic": "records"}, "feed_offsets": [7]}]}
+      """;
   private static final Pattern REJECTED_FILE =
-      Pattern.compile("(?i)file=|/\\.?castellan[._]|corrupt|damaged|rebuil|unreadable");
+      Pattern.compile("(?i)file=|/\\.?castellan[._]|corrupt|damaged|rebuil|unreadable|cannot use");
 
   private final int registryPort = FreePorts.free();
 
@@ -159,6 +173,61 @@ class StoredDataTest {
   }
 
   @ParameterizedTest
+  @EnumSource(from = "FIFTH")
+  void killedServerResumesFromSnapshotsWithMqttState(ReleasedCastellanBuild release)
+      throws Exception {
+    List<String> stored =
+        DataFixtures.unpack(
+            release,
+            "snapshots-killed",
+            directory,
+            source -> {
+              try (SingleNode node = new SingleNode(source, Layout.RABBITMQ);
+                  MqttContents mqtt = new MqttContents(node.mqttPort)) {
+                node.enableMqtt();
+                node.create(release);
+                writeAmqp(release, node.amqp);
+                List<String> contents = new ArrayList<>(mqtt.write());
+                AmqpContents.writeBacklog(
+                    node.amqp, () -> Await.eventually(() -> assertHasSnapshots(source)));
+                contents.add(0, AmqpContents.definitions(node.amqp));
+                node.stop(true);
+                return contents;
+              }
+            });
+    assertHasSnapshots(directory);
+
+    try (SingleNode node = new SingleNode(directory, Layout.RABBITMQ);
+        MqttContents mqtt = new MqttContents(node.mqttPort)) {
+      node.enableMqtt();
+      node.start(currentClasses());
+      assertEquals(stored.get(0), AmqpContents.definitions(node.amqp));
+      mqtt.read(stored.subList(1, stored.size()));
+      AmqpContents.readBacklog(node.amqp);
+      checkAmqp(release, node.amqp);
+      assertNoFileWasRejected(node);
+    }
+  }
+
+  /** Only the state file tells that the directory is older than the broker's last run. */
+  @ParameterizedTest
+  @EnumSource(from = "FIFTH")
+  void olderLogDirectoryIsRefusedUntilTheLossIsAccepted(ReleasedCastellanBuild release)
+      throws Exception {
+    List<String> stored =
+        DataFixtures.unpack(release, "refused", directory, source -> restoreLogs(release, source));
+
+    String loss = acceptLoss();
+    assertTrue(loss.contains(STORED + "-0"), loss);
+    try (SingleNode node = new SingleNode(directory, Layout.ZOOKEEPER)) {
+      assertRefusesOlderLogs(node, currentClasses());
+      acceptLoss("--execute");
+      node.start(currentClasses());
+      assertIterableEquals(stored, node.kafka.records(STORED));
+    }
+  }
+
+  @ParameterizedTest
   @EnumSource(from = "SECOND")
   void consoleReadsItsArchiveAndJournal(ReleasedCastellanBuild release) throws Exception {
     long nowMs = Instant.parse("2025-01-10T12:00:00Z").toEpochMilli();
@@ -180,35 +249,30 @@ class StoredDataTest {
   @ParameterizedTest
   @EnumSource(from = "FOURTH")
   void incrementalBackupIsRestored(ReleasedCastellanBuild release) throws Exception {
+    assertBackupIsRestored(release, false);
+  }
+
+  @ParameterizedTest
+  @EnumSource(from = "FIFTH")
+  void encryptedBackupIsRestored(ReleasedCastellanBuild release) throws Exception {
+    assertBackupIsRestored(release, true);
+  }
+
+  private void assertBackupIsRestored(ReleasedCastellanBuild release, boolean encrypted)
+      throws Exception {
     List<String> stored =
         DataFixtures.unpack(
             release,
-            "backup",
+            encrypted ? "backup-encrypted" : "backup",
             directory,
-            source -> {
-              Path location = Files.createDirectory(source.resolve("data"));
-              try (SingleNode node = nodeWithServices(source.resolve("node"), Layout.ZOOKEEPER)) {
-                node.create(release);
-                writeAmqp(release, node.amqp);
-                writeSchemas();
-                for (String name : List.of("first", "second")) {
-                  node.write(name);
-                  ServerProcess backup =
-                      release.startTool(source, copyCommand("backup", "--to=" + location, node));
-                  assertEquals(0, backup.awaitExit(), backup::output);
-                }
-                return Stream.concat(readServices(node).stream(), node.znodes().stream()).toList();
-              }
-            });
+            source -> takeBackups(release, source, encrypted));
 
     try (SingleNode node = nodeWithServices(directory.resolve("node"), Layout.ZOOKEEPER)) {
       node.start(currentClasses());
       CliToolResult restore =
-          CastellanProcessLauncher.tool(
-              copyCommand("restore", "--from=" + directory.resolve("data"), node));
+          CastellanProcessLauncher.tool(copyCommand("restore", directory, encrypted, node));
       assertEquals(0, restore.exitCode(), restore::toString);
-      assertIterableEquals(
-          stored, Stream.concat(readServices(node).stream(), node.znodes().stream()).toList());
+      assertIterableEquals(stored, readBackedUp(release, node));
     }
   }
 
@@ -243,6 +307,101 @@ class StoredDataTest {
         assertEquals(ClusterContents.RECORDS_PER_TOPIC, offset(admin, STORED, OffsetSpec.latest()));
       }
     }
+  }
+
+  /** Ciphertext makes a large fixture, so an encrypted location gets only one backup. */
+  private List<String> takeBackups(ReleasedCastellanBuild release, Path source, boolean encrypted)
+      throws Exception {
+    Files.createDirectories(source.resolve(encrypted ? ENCRYPTED : "data"));
+    if (encrypted) {
+      byte[] key = KeyPairGenerator.getInstance("RSA").generateKeyPair().getPrivate().getEncoded();
+      Files.writeString(
+          source.resolve(KEY),
+          "-----BEGIN PRIVATE KEY-----\n%s\n-----END PRIVATE KEY-----\n"
+              .formatted(Base64.getMimeEncoder().encodeToString(key)));
+    }
+    try (SingleNode node = nodeWithServices(source.resolve("node"), Layout.ZOOKEEPER)) {
+      node.create(release);
+      writeAmqp(release, node.amqp);
+      writeSchemas();
+      for (String name : encrypted ? List.of("first") : List.of("first", "second")) {
+        node.write(name);
+        if (release.isAtLeast(ReleasedCastellanBuild.FIFTH)) {
+          assertEquals(2, node.amqp.http("POST", "definitions", FED_QUEUE).status() / 100);
+        }
+        ServerProcess backup =
+            release.startTool(source, copyCommand("backup", source, encrypted, node));
+        assertEquals(0, backup.awaitExit(), backup::output);
+      }
+      return readBackedUp(release, node);
+    }
+  }
+
+  private List<String> readBackedUp(ReleasedCastellanBuild release, SingleNode node)
+      throws Exception {
+    List<String> lines = readServices(node);
+    lines.addAll(node.znodes());
+    if (release.isAtLeast(ReleasedCastellanBuild.FIFTH)) {
+      try (Admin admin = node.kafka.admin()) {
+        lines.addAll(ClusterContents.access(admin));
+      }
+      lines.add(node.amqp.http("GET", "queues/%2F/fed/feed", "").body());
+    }
+    return lines;
+  }
+
+  /** Puts a copy of the log directory back after a later run, and lets the release refuse it. */
+  private static List<String> restoreLogs(ReleasedCastellanBuild release, Path source)
+      throws Exception {
+    Path logs = source.resolve("data/logs");
+    Path copy = source.resolve("copy");
+    try (SingleNode node = new SingleNode(source, Layout.ZOOKEEPER)) {
+      String[] write = {node.bootstrap, "50", STORED};
+      node.create(release);
+      TopicTestDataWriter.main(write);
+      List<String> contents = node.kafka.records(STORED);
+      node.stop(false);
+      ExternalCommand.of("cp", "-a", logs.toString(), copy.toString()).output();
+
+      node.start(release.classPath());
+      TopicTestDataWriter.main(write);
+      node.stop(false);
+      TempServerDirectories.delete(logs);
+      Files.move(copy, logs);
+      assertRefusesOlderLogs(node, release.classPath());
+      return contents;
+    }
+  }
+
+  private static void assertRefusesOlderLogs(SingleNode node, List<Path> classes) {
+    String refusal =
+        assertThrows(IllegalStateException.class, () -> node.start(classes)).toString();
+    assertTrue(refusal.contains("exit status") && refusal.contains("fault=LOGS_OLDER"), refusal);
+  }
+
+  private String acceptLoss(String... options) {
+    List<String> arguments = new ArrayList<>(List.of("accept-loss", "data/logs"));
+    arguments.addAll(List.of(options));
+    ServerProcess tool =
+        ReleasedCastellanBuild.launch(currentClasses(), directory, Map.of(), () -> true, arguments);
+    assertEquals(0, tool.awaitExit(), tool::output);
+    return tool.output();
+  }
+
+  /** Every partition of the queues has its file, and the definitions have their mark. */
+  private static void assertHasSnapshots(Path home) throws IOException {
+    List<Path> files;
+    try (Stream<Path> all = Files.walk(home.resolve("data"))) {
+      files = all.toList();
+    }
+    assertEquals(12, files.stream().filter(file -> file.endsWith("castellan.queues")).count());
+    boolean marked = false;
+    for (Path file : files) {
+      if (file.toString().matches(".*/__amqp_definitions-0/.*\\.log")) {
+        marked |= Files.readString(file, ISO_8859_1).contains("snapshot");
+      }
+    }
+    assertTrue(marked, "a snapshot of the definitions");
   }
 
   /** Drains broker 3, and kills the drain of broker 2 during a move. */
@@ -325,14 +484,17 @@ class StoredDataTest {
     return List.copyOf(lines);
   }
 
-  private static String[] copyCommand(String tool, String location, SingleNode node) {
-    return new String[] {
-      tool,
-      location,
-      "--bootstrap-server=" + node.bootstrap,
-      "--zookeeper=" + node.metadataAddress,
-      "--amqp=http://127.0.0.1:" + node.amqp.httpPort()
-    };
+  private static String[] copyCommand(String tool, Path home, boolean encrypted, SingleNode node) {
+    List<String> command =
+        new ArrayList<>(List.of(tool, tool.equals("backup") ? "--to" : "--from"));
+    command.add(home.resolve(encrypted ? ENCRYPTED : "data").toString());
+    if (encrypted) {
+      command.add("--encryption-key=" + home.resolve(KEY));
+    }
+    command.add("--bootstrap-server=" + node.bootstrap);
+    command.add("--zookeeper=" + node.metadataAddress);
+    command.add("--amqp=http://127.0.0.1:" + node.amqp.httpPort());
+    return command.toArray(String[]::new);
   }
 
   private static void assertRecordsRemain(List<String> stored, SingleNode node) {
