@@ -50,7 +50,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
   public final KafkaApiHandlerRegistry table = new KafkaApiHandlerRegistry();
 
   /** The authorizer that applies to subsequent test requests. */
-  volatile Authorizer authorizer = Authorizer.ALLOW_ALL;
+  public volatile Authorizer authorizer = Authorizer.ALLOW_ALL;
 
   /** The name of the thread that sent the last response. */
   public volatile String responseThread = "";

@@ -354,7 +354,8 @@ final class AlterConfigsProcessor {
       }
     } catch (ConfigException e) {
       BrokerConfigLayers stored =
-          ConfigResourceTypes.layersIncludingInvalid(metadataCache, current);
+          ConfigResourceTypes.layersIncludingInvalid(
+              metadataCache.image(), metadataCache.brokerId(), current);
       Map<String, String> other = name.isEmpty() ? stored.dynamicBroker() : stored.dynamicDefault();
       throw invalidBrokerConfig(
           name, BrokerConfigLayers.redactedMessage(e, current.file(), List.of(after, other)));

@@ -47,11 +47,14 @@ public final class ConfigResourceTypes {
    * cluster-wide default and the dynamic per-broker config.
    */
   public static BrokerConfigLayers layers(MetadataCache metadataCache, BrokerConfig config) {
-    ClusterImage image = metadataCache.image();
+    return layers(metadataCache.image(), metadataCache.brokerId(), config);
+  }
+
+  static BrokerConfigLayers layers(ClusterImage image, int brokerId, BrokerConfig config) {
     return BrokerConfigLayers.withoutInvalid(
             config.settings(),
             image.config(ConfigEntity.ALL_BROKERS),
-            image.brokerConfig(String.valueOf(metadataCache.brokerId())),
+            image.brokerConfig(String.valueOf(brokerId)),
             // Invalid stored values are skipped silently here, because they have already been
             // logged.
             problem -> {})
@@ -63,11 +66,9 @@ public final class ConfigResourceTypes {
    * stored values that are invalid.
    */
   static BrokerConfigLayers layersIncludingInvalid(
-      MetadataCache metadataCache, BrokerConfigLayers layers) {
-    ClusterImage image = metadataCache.image();
+      ClusterImage image, int brokerId, BrokerConfigLayers layers) {
     return layers.withStoredValues(
-        image.config(ConfigEntity.ALL_BROKERS),
-        image.brokerConfig(String.valueOf(metadataCache.brokerId())));
+        image.config(ConfigEntity.ALL_BROKERS), image.brokerConfig(String.valueOf(brokerId)));
   }
 
   /** Returns the exception for an unsupported resource type. */

@@ -16,6 +16,7 @@ import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -88,7 +89,12 @@ public final class DescribeConfigsHandler
   private final class LazyResults extends AbstractList<Result> {
     private final RequestContext context;
     private final DescribeConfigs.Request request;
-    private final BrokerConfigLayers layers = ConfigResourceTypes.layers(metadataCache, config);
+
+    /** A broker's stored and effective values must come from the same image. */
+    private final ClusterImage image = metadataCache.image();
+
+    private final BrokerConfigLayers layers =
+        ConfigResourceTypes.layers(image, metadataCache.brokerId(), config);
     private final Map<CacheKey, List<ConfigDescription>> cache = new HashMap<>();
 
     LazyResults(RequestContext context, DescribeConfigs.Request request) {
@@ -146,7 +152,7 @@ public final class DescribeConfigsHandler
         }
         List<ConfigDescription> descriptions = cache.get(cacheKey);
         if (descriptions == null) {
-          descriptions = descriptions(cacheKey, layers);
+          descriptions = descriptions(cacheKey, image, layers);
           if (cache.size() < MAX_CACHED) {
             cache.put(cacheKey, descriptions);
           }
@@ -221,7 +227,8 @@ public final class DescribeConfigsHandler
     return new CacheKey(resource.resourceType(), !name.isEmpty(), overrides);
   }
 
-  private List<ConfigDescription> descriptions(CacheKey cacheKey, BrokerConfigLayers layers)
+  private List<ConfigDescription> descriptions(
+      CacheKey cacheKey, ClusterImage image, BrokerConfigLayers layers)
       throws InvalidAdminRequestException {
     try {
       return switch (cacheKey.type) {
@@ -229,9 +236,11 @@ public final class DescribeConfigsHandler
         case ConfigResourceTypes.BROKER ->
             cacheKey.named
                 ? ConfigDescription.ofBroker(
-                    ConfigResourceTypes.layersIncludingInvalid(metadataCache, ofNode(layers)))
+                    ConfigResourceTypes.layersIncludingInvalid(
+                        image, metadataCache.brokerId(), ofNode(layers)))
                 : ConfigDescription.ofBrokerDefaults(
-                    ConfigResourceTypes.layersIncludingInvalid(metadataCache, layers));
+                    ConfigResourceTypes.layersIncludingInvalid(
+                        image, metadataCache.brokerId(), layers));
         case ConfigResourceTypes.BROKER_LOGGER ->
             ConfigDescription.ofLoggers(LoggerLevelManager.all());
         case ConfigResourceTypes.CLIENT_METRICS ->

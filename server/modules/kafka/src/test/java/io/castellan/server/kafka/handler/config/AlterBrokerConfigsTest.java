@@ -8,17 +8,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterConfigs;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
+import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.handler.KafkaHandlerTestHarness;
+import io.castellan.server.kafka.network.Authorizer;
 import io.castellan.server.kafka.zk.controller.RegisteredBrokerFixture;
 import io.castellan.server.kafka.zk.store.ZkConfigStore;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -111,6 +117,34 @@ final class AlterBrokerConfigsTest {
             + " max.connections.per.ip.overrides: a value from a config provider, or another value,"
             + " is invalid",
         replace(settings));
+  }
+
+  @Test
+  void describesAKeyThatIsDeletedDuringTheRequest() throws Exception {
+    String key = BalanceKeys.PREFIX + "v1.drained.3";
+    store(Map.of(key, "true"));
+    AtomicBoolean deleted = new AtomicBoolean();
+    // The handler asks the authorizer after it has begun, and before it describes the broker.
+    InvocationHandler deleteOnce =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("authorize") && !deleted.getAndSet(true)) {
+            store(Map.of());
+          }
+          return true;
+        };
+    harness.authorizer =
+        (Authorizer)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Authorizer.class}, deleteOnce);
+
+    var broker =
+        new DescribeConfigs.Request.Resource(ConfigResourceTypes.BROKER, "0", List.of(key));
+    DescribeConfigs.Response response =
+        harness.call(
+            ApiKey.DESCRIBE_CONFIGS, 4, new DescribeConfigs.Request(List.of(broker), true, false));
+
+    assertEquals(Map.of(), stored());
+    assertEquals("true", response.results().get(0).configs().get(0).value());
   }
 
   /**
