@@ -24,6 +24,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * the classes that they load, which works even if they are killed. Its archive is dumped between
  * two tests, where the delay disturbs no timing.
  *
+ * <p>The archive of a release, whose jars outlast the checkout, is kept in {@code
+ * ~/.cache/castellan-class-archives} for later runs.
+ *
  * <p>JUnit loads this extension for every test. The benchmark runs without JUnit, and so without
  * these archives.
  */
@@ -31,10 +34,12 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
   /** A dump costs about as much CPU time as it saves in this many starts. */
   static final int STARTS_BEFORE_DUMP = 6;
 
-  private static final String ARCHIVE = "classes.jsa";
+  private static final Path USER_HOME = Path.of(System.getProperty("user.home"));
 
-  /** The class paths of the programs that are listing their classes, by directory. */
-  private static final Map<Path, String> LISTING = new ConcurrentHashMap<>();
+  private record Program(String classPath, Path archive) {}
+
+  /** The programs that are listing their classes, by the directory of their lists. */
+  private static final Map<Path, Program> LISTING = new ConcurrentHashMap<>();
 
   private static volatile boolean enabled;
 
@@ -64,11 +69,20 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
         SingleBrokerClusterProcesses.subdirectory(
             TestResourceLocator.classes().resolveSibling("class-archives"),
             UUID.nameUUIDFromBytes(key.toString().getBytes(StandardCharsets.UTF_8)).toString());
-    if (Files.exists(directory.resolve(ARCHIVE))) {
-      return List.of("-XX:SharedArchiveFile=" + directory.resolve(ARCHIVE));
+    Path archive =
+        jars.stream().map(File::toPath).allMatch(ClassArchives::outlastsCheckout)
+            ? USER_HOME.resolve(
+                ".cache/castellan-class-archives/" + directory.getFileName() + ".jsa")
+            : directory.resolve("classes.jsa");
+    if (Files.exists(archive)) {
+      return List.of("-XX:SharedArchiveFile=" + archive);
     }
-    LISTING.put(directory, classPath);
+    LISTING.put(directory, new Program(classPath, archive));
     return List.of("-XX:DumpLoadedClassList=" + directory.resolve(UUID.randomUUID() + ".list"));
+  }
+
+  private static boolean outlastsCheckout(Path jar) {
+    return jar.startsWith(USER_HOME) && !jar.startsWith(CastellanProcessLauncher.home());
   }
 
   static void dumpDueArchives() throws IOException, InterruptedException {
@@ -77,13 +91,15 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
       try (Stream<Path> files = Files.list(directory)) {
         lists = files.filter(file -> file.toString().endsWith(".list")).toList();
       }
-      String classPath = lists.size() < STARTS_BEFORE_DUMP ? null : LISTING.remove(directory);
+      Program program = lists.size() < STARTS_BEFORE_DUMP ? null : LISTING.remove(directory);
       // Only the test JVM that creates the log dumps. If that fails, the program runs without an
       // archive.
       File log = directory.resolve("dump.log").toFile();
-      if (classPath != null && log.createNewFile()) {
+      if (program != null && log.createNewFile()) {
         Path classes = Files.write(directory.resolve("classes"), merge(lists), ISO_8859_1);
-        Path unfinished = directory.resolve("unfinished.jsa");
+        Path unfinished =
+            Files.createDirectories(program.archive().resolveSibling(""))
+                .resolve(UUID.randomUUID() + ".tmp");
         List<String> command =
             List.of(
                 JavaCommandBuilder.JAVA,
@@ -93,11 +109,11 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
                 "-XX:SharedClassListFile=" + classes,
                 "-XX:SharedArchiveFile=" + unfinished,
                 "-cp",
-                classPath);
+                program.classPath());
         Process dump =
             new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log).start();
         if (dump.waitFor() == 0) {
-          Files.move(unfinished, directory.resolve(ARCHIVE), StandardCopyOption.ATOMIC_MOVE);
+          Files.move(unfinished, program.archive(), StandardCopyOption.ATOMIC_MOVE);
         }
       }
     }
