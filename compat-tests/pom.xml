@@ -17,7 +17,7 @@
       <groupId>io.castellan</groupId>
       <artifactId>castellan-server</artifactId>
       <version>${project.version}</version>
-      <!-- Not a compile dependency: the tests start Castellan as a separate process. -->
+      <!-- The run-time class path is also that of the nodes that run as processes. -->
       <scope>runtime</scope>
     </dependency>
     <!-- Builds requests that no real client sends. This module's own tests check its encoding against Apache's classes. -->
@@ -205,6 +205,13 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>ci</id>
+      <properties>
+        <!-- Tests with real timers take turns, and the other JVMs must keep the cores busy meanwhile. -->
+        <forkCount>4</forkCount>
+      </properties>
+    </profile>
     <!-- Repeats the TLS tests with the JDK as the only TLS provider, and the Kafka tests in KRaft mode. -->
     <profile>
       <id>full-matrix</id>

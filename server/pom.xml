@@ -255,6 +255,8 @@
     <profile>
       <id>ci</id>
       <properties>
+        <!-- No other module is built beside this one. -->
+        <forkCount>4</forkCount>
         <kraft.tests.phase>test</kraft.tests.phase>
       </properties>
     </profile>
