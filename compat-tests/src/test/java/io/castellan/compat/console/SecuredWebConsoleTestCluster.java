@@ -68,7 +68,7 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
     List<String> zooCfg =
         new ArrayList<>(
             List.of(
-                "dataDir=zookeeper",
+                "dataDir=" + home.resolve("zookeeper"),
                 "clientPort=" + ports(id).client(),
                 "clientPortAddress=127.0.0.1",
                 "tickTime=1000",
@@ -93,7 +93,7 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
         home.resolve("server.properties"),
         List.of(
             "broker.id=" + id,
-            "log.dirs=kafka",
+            "log.dirs=" + home.resolve("kafka"),
             "listeners=SASL_PLAINTEXT://127.0.0.1:" + ports(id).kafka(),
             "zookeeper.connect=" + zooKeeperConnect(),
             "zookeeper.session.timeout.ms=8000",
@@ -118,13 +118,19 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
             "castellan.console.alert.problems=broker_down,high_lag",
             "castellan.console.alert.lag.thresholds=stalled:50",
             "castellan.console.alert.hold.ms=0",
-            "castellan.console.command.config=client.properties"));
+            "castellan.console.command.config=" + home.resolve("client.properties")));
   }
 
   private void launch(int id) {
     ServerProcess process =
-        CastellanProcessLauncher.withConfigFiles(
-            home(id), ReadinessProbe.http(ports(id).console(), "/health/live"));
+        CastellanProcessLauncher.run(
+            home(id),
+            ReadinessProbe.http(ports(id).console(), "/health/live"),
+            List.of(
+                "--zoo-cfg",
+                home(id).resolve("zoo.cfg").toString(),
+                "--server-properties",
+                home(id).resolve("server.properties").toString()));
     running.put(id, process);
   }
 

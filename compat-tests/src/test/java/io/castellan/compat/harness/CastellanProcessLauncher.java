@@ -1,9 +1,15 @@
 package io.castellan.compat.harness;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.castellan.server.cli.Terminal;
+import io.castellan.server.commandtree.CommandTree;
 import io.castellan.testing.FreePorts;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,10 +20,10 @@ import java.util.Map;
 /**
  * Starts Castellan from config files and a command line, as users do.
  *
- * <p>By default, Castellan runs from the class path of the build. If the {@code castellan.command}
- * system property names a start script ({@code bin/castellan}), that script is run instead. The
- * script uses its class data sharing archive and its own JVM options, not {@link
- * JavaCommandBuilder#LIGHTWEIGHT_OPTIONS}.
+ * <p>By default, a node runs in the test's JVM or from the class path of the build, as {@link
+ * NodePlacement} decides. If the {@code castellan.command} system property names a start script
+ * ({@code bin/castellan}), that script is run instead. The script uses its class data sharing
+ * archive and its own JVM options, not {@link JavaCommandBuilder#LIGHTWEIGHT_OPTIONS}.
  *
  * <p>With {@code castellan.subject=stock}, this class starts Apache ZooKeeper 3.9.6 or Apache Kafka
  * 3.4.1 instead of Castellan. That checks that a test also passes on the Apache servers.
@@ -128,6 +134,12 @@ public final class CastellanProcessLauncher {
         options.toArray(String[]::new));
   }
 
+  /** Starts {@code castellan run} with options whose paths are absolute. */
+  public static ServerProcess run(Path directory, ReadinessProbe ready, List<String> options) {
+    return start(
+        directory, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, options.toArray(String[]::new));
+  }
+
   /** Starts a KRaft node in the directory of an existing server.properties. */
   static ServerProcess kraft(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
     return start(
@@ -136,18 +148,6 @@ public final class CastellanProcessLauncher {
         jvmOptions,
         "--server-properties",
         properties.toString());
-  }
-
-  /** Starts both servers from the zoo.cfg and server.properties that a directory already has. */
-  public static ServerProcess withConfigFiles(Path directory, ReadinessProbe ready) {
-    return start(
-        directory,
-        ready,
-        JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
-        "--zoo-cfg",
-        "zoo.cfg",
-        "--server-properties",
-        "server.properties");
   }
 
   /**
@@ -220,6 +220,17 @@ public final class CastellanProcessLauncher {
               START_TIMEOUT)
           .withLogErrorCheck(ServerLogErrorScanner.of());
     }
+    Map<String, String> properties =
+        NodePlacement.propertiesInJvm(jvmOptions, commandLine.contains("--server-properties"));
+    if (properties != null) {
+      return new ServerProcess(
+              "castellan",
+              directory,
+              log -> new InJvmNode(List.of(arguments), properties, log),
+              ready,
+              START_TIMEOUT)
+          .withLogErrorCheck(ServerLogErrorScanner.of());
+    }
     return start(classPath(), directory, ready, jvmOptions, commandLine);
   }
 
@@ -282,6 +293,9 @@ public final class CastellanProcessLauncher {
 
   /** Runs a Castellan command-line tool, such as {@code lag}, and waits for it to exit. */
   public static CliToolResult tool(String... arguments) {
+    if (NodePlacement.isInJvm()) {
+      return toolInJvm(List.of(arguments), "", Map.of());
+    }
     List<String> command =
         JavaCommandBuilder.command(
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
@@ -292,12 +306,33 @@ public final class CastellanProcessLauncher {
       Path errors = Files.createTempFile("castellan-tool-", ".log");
       Process process = new ProcessBuilder(command).redirectError(errors.toFile()).start();
       process.getOutputStream().close();
-      String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      String out = new String(process.getInputStream().readAllBytes(), UTF_8);
       CliToolResult run = new CliToolResult(process.waitFor(), out, Files.readString(errors), "");
       Files.delete(errors);
       return run;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** Runs a {@code castellan} command in this JVM, between pipes. */
+  public static CliToolResult toolInJvm(
+      List<String> arguments, String input, Map<String, String> environment) {
+    var out = new ByteArrayOutputStream();
+    var err = new ByteArrayOutputStream();
+    var terminal =
+        new Terminal(
+            new ByteArrayInputStream(input.getBytes(UTF_8)),
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            false,
+            false);
+    try {
+      int exitCode = CommandTree.run(arguments, terminal, environment);
+      return new CliToolResult(exitCode, out.toString(UTF_8), err.toString(UTF_8), "");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);

@@ -10,48 +10,65 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server running in a separate process, which can be started, probed for readiness, paused,
- * stopped or killed.
+ * A server that a test has started, in a process of its own or {@link InJvmNode in the test's JVM}.
+ * It can be stopped or killed, and a process can also be paused and measured.
  *
  * <p>Its output goes to a file in its directory, and the end of that file is included in failure
- * messages. A shutdown hook kills the server if the test JVM exits first.
+ * messages.
  */
 public final class ServerProcess implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Await.scaledTimeout(30);
 
-  /** The exit code of a process that was killed by SIGKILL. */
-  private static final int SIGKILL_EXIT_CODE = 128 + 9;
-
   private final String name;
-  private final Process process;
   private final Path log;
   private final long logStart;
+  private final Execution execution;
   private final Duration startTime;
-  private final Thread shutdownHook;
   private boolean exitExpected;
   private @Nullable ServerLogErrorScanner logErrorCheck;
 
-  private ServerProcess(
+  /**
+   * Starts a server and waits until it is ready.
+   *
+   * @param launch starts the server, which appends its output to the given file
+   */
+  ServerProcess(
       String name,
-      Process process,
-      Path log,
-      long logStart,
-      Duration startTime,
-      Thread shutdownHook) {
+      Path directory,
+      Function<Path, Execution> launch,
+      ReadinessProbe ready,
+      Duration timeout) {
     this.name = name;
-    this.process = process;
-    this.log = log;
-    this.logStart = logStart;
-    this.startTime = startTime;
-    this.shutdownHook = shutdownHook;
+    log = directory.resolve("server.log");
+    logStart = log.toFile().length();
+    long startNanos = System.nanoTime();
+    execution = launch.apply(log);
+    try {
+      Await.until(name + " to become ready", timeout, () -> !isAlive() || ready.isReady());
+      if (!isAlive()) {
+        throw new IllegalStateException(
+            name
+                + " ended with "
+                + execution.exitCode()
+                + " as its exit status before it became ready");
+      }
+    } catch (IllegalStateException e) {
+      execution.kill();
+      if (!Thread.currentThread().isInterrupted()) {
+        waitForExit(STOP_TIMEOUT);
+      }
+      throw new IllegalStateException(
+          e.getMessage() + ", in " + directory + "\n" + ServerLogFileTailReader.of(log, 60), e);
+    }
+    startTime = Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
   /**
-   * Starts a server and waits until it is ready.
+   * Starts a process and waits until it is ready.
    *
    * @param name the name used in failure messages
    * @param directory the working directory; output is appended to {@code server.log} in it
@@ -67,53 +84,12 @@ public final class ServerProcess implements AutoCloseable {
       Map<String, String> environment,
       ReadinessProbe ready,
       Duration timeout) {
-    Path log = directory.resolve("server.log");
-    long logStart = log.toFile().length();
-    long startNanos = System.nanoTime();
-    Process process = spawn(command, directory, environment, log);
-    Thread shutdownHook = new Thread(process::destroyForcibly, "end-" + name);
-    Runtime.getRuntime().addShutdownHook(shutdownHook);
-    try {
-      Await.until(name + " to become ready", timeout, () -> !process.isAlive() || ready.isReady());
-      if (!process.isAlive()) {
-        throw new IllegalStateException(
-            name
-                + " ended with "
-                + process.exitValue()
-                + " as its exit status before it became ready");
-      }
-    } catch (IllegalStateException e) {
-      process.destroyForcibly();
-      process.onExit().join();
-      Runtime.getRuntime().removeShutdownHook(shutdownHook);
-      throw new IllegalStateException(
-          e.getMessage() + ", in " + directory + "\n" + ServerLogFileTailReader.of(log, 60), e);
-    }
     return new ServerProcess(
         name,
-        process,
-        log,
-        logStart,
-        Duration.ofNanos(System.nanoTime() - startNanos),
-        shutdownHook);
-  }
-
-  private static Process spawn(
-      List<String> command, Path directory, Map<String, String> environment, Path log) {
-    ProcessBuilder builder =
-        new ProcessBuilder(command)
-            .directory(directory.toFile())
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-            .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()));
-    // No test may ask a cloud's metadata address for credentials.
-    builder.environment().put("AWS_EC2_METADATA_DISABLED", "true");
-    builder.environment().putAll(environment);
-    try {
-      return builder.start();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+        directory,
+        log -> new ChildProcess(command, directory, environment, log),
+        ready,
+        timeout);
   }
 
   /**
@@ -140,7 +116,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   public long pid() {
-    return process.pid();
+    return execution.process().pid();
   }
 
   /** Returns the time from the process's start until it was ready. */
@@ -149,7 +125,7 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   public boolean isAlive() {
-    return process.isAlive();
+    return execution.isAlive();
   }
 
   /**
@@ -167,7 +143,7 @@ public final class ServerProcess implements AutoCloseable {
 
   /** Returns the process's current CPU and memory usage. */
   public ProcessResourceUsage usage() {
-    return ProcessResourceUsage.of(process.toHandle());
+    return ProcessResourceUsage.of(execution.process());
   }
 
   /**
@@ -175,7 +151,7 @@ public final class ServerProcess implements AutoCloseable {
    * among their users.
    */
   public long proportionalBytes() {
-    return ProcessResourceUsage.proportionalBytes(process.toHandle());
+    return ProcessResourceUsage.proportionalBytes(execution.process());
   }
 
   /**
@@ -187,9 +163,9 @@ public final class ServerProcess implements AutoCloseable {
   public Duration stop() {
     long startNanos = System.nanoTime();
     markExitExpected("stopped");
-    process.destroy();
+    execution.terminate();
     if (!waitForExit(STOP_TIMEOUT)) {
-      process.destroyForcibly();
+      execution.kill();
       throw new IllegalStateException(
           name
               + " did not exit within "
@@ -198,7 +174,6 @@ public final class ServerProcess implements AutoCloseable {
               + ServerLogFileTailReader.of(log, 60));
     }
     Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-    removeShutdownHook();
     checkLog();
     return elapsed;
   }
@@ -222,8 +197,7 @@ public final class ServerProcess implements AutoCloseable {
       throw new IllegalStateException(
           name + " did not exit and is still running\n" + ServerLogFileTailReader.of(log, 60));
     }
-    removeShutdownHook();
-    return process.exitValue();
+    return execution.exitCode();
   }
 
   /** Sends SIGSTOP, which freezes the server but leaves its connections open. */
@@ -239,12 +213,9 @@ public final class ServerProcess implements AutoCloseable {
   private void signal(String signal) {
     try {
       Process kill =
-          new ProcessBuilder("kill", "-" + signal, Long.toString(process.pid()))
-              .inheritIO()
-              .start();
+          new ProcessBuilder("kill", "-" + signal, Long.toString(pid())).inheritIO().start();
       if (kill.waitFor() != 0) {
-        String state =
-            process.isAlive() ? "it is still running" : "exit code " + process.exitValue();
+        String state = isAlive() ? "it is still running" : "exit code " + execution.exitCode();
         throw new IllegalStateException(
             name
                 + " could not be sent SIG"
@@ -268,15 +239,15 @@ public final class ServerProcess implements AutoCloseable {
    * already killed it.
    */
   public void kill() {
-    if (process.isAlive() || process.exitValue() != SIGKILL_EXIT_CODE) {
+    if (isAlive() || execution.exitCode() != Execution.KILLED) {
       markExitExpected("killed");
     }
     exitExpected = true;
-    process.destroyForcibly();
+    execution.kill();
     if (!waitForExit(STOP_TIMEOUT)) {
-      throw new IllegalStateException(name + " survived SIGKILL, pid " + process.pid());
+      throw new IllegalStateException(
+          name + " is still running after it was killed\n" + ServerLogFileTailReader.of(log, 60));
     }
-    removeShutdownHook();
   }
 
   /**
@@ -287,21 +258,18 @@ public final class ServerProcess implements AutoCloseable {
    */
   @Override
   public void close() {
-    if (exitExpected) {
-      removeShutdownHook();
-    } else {
+    if (!exitExpected) {
       stop();
     }
   }
 
   private void markExitExpected(String action) {
-    if (logErrorCheck != null && !process.isAlive() && !exitExpected) {
+    if (logErrorCheck != null && !isAlive() && !exitExpected) {
       exitExpected = true;
-      removeShutdownHook();
       throw new IllegalStateException(
           name
               + " exited unexpectedly with status "
-              + process.exitValue()
+              + execution.exitCode()
               + " before it was "
               + action
               + "\n"
@@ -310,17 +278,9 @@ public final class ServerProcess implements AutoCloseable {
     exitExpected = true;
   }
 
-  private void removeShutdownHook() {
-    try {
-      Runtime.getRuntime().removeShutdownHook(shutdownHook);
-    } catch (IllegalStateException shuttingDown) {
-      // The JVM is shutting down. The hook is harmless, because the process has already exited.
-    }
-  }
-
   private boolean waitForExit(Duration timeout) {
     try {
-      return process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      return execution.awaitExit(timeout);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("Interrupted while waiting for " + name + " to exit", e);

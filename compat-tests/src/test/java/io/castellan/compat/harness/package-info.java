@@ -1,6 +1,7 @@
 /**
- * The test harness, which runs Castellan and Apache's tools, clients and servers in separate
- * processes.
+ * The test harness, which runs Castellan beside Apache's tools, clients and servers. Those run in
+ * separate processes. Castellan's nodes run in the test's JVM unless the process is the subject
+ * ({@link io.castellan.compat.harness.NodePlacement}).
  *
  * <p>An Apache release is a list of jars ({@link io.castellan.compat.harness.ApacheRelease}) with a
  * class path separate from Castellan's. Each server is a {@link

@@ -3,6 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @FullMatrix
+@RealProcesses("log levels")
 class AdminToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("admin");
   private static final List<SingleBrokerClusterProcesses> PAIRS = new ArrayList<>();

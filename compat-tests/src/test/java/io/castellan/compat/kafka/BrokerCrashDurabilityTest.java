@@ -10,6 +10,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Repeatedly kills a broker with SIGKILL under load and restarts it on the same directory. */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("SIGKILL")
 class BrokerCrashDurabilityTest {
   private static final int ROUNDS = CompatibilityMatrix.isFull() ? 20 : 2;
   private static final String TOPIC = "load";

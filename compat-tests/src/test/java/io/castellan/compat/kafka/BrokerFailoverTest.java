@@ -7,6 +7,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
+@RealProcesses("SIGKILL")
 class BrokerFailoverTest {
   private static final int KILLS =
       Integer.getInteger("castellan.kills", CompatibilityMatrix.isFull() ? 100 : 4);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
@@ -61,6 +62,7 @@ class BrokerMetricsParityTest {
 
   @Test
   @FullMatrix
+  @RealProcesses("MBeans")
   void countersEqualApacheKafkasAfterTheSameWorkload(@TempDir Path dir) throws Exception {
     try (SingleBrokerClusterProcesses apache =
             SingleBrokerClusterProcesses.apache(

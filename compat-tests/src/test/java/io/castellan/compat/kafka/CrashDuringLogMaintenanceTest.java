@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * temporary file of that operation appears, while a producer writes to the log.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("SIGKILL")
 class CrashDuringLogMaintenanceTest {
   private static final int ROUNDS = CompatibilityMatrix.isFull() ? 15 : 1;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -7,6 +7,7 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
+@RealProcesses("SIGKILL")
 class ExactlyOnceCrashTest {
   /**
    * The number of faults to inject. With {@code castellan.matrix=full}, each kind of fault is

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
 @FullMatrix
+@RealProcesses("a limit on open files")
 class HandoverToApacheTest {
   private static final String EXPECTED_ERRORS =
       "file descriptors|Too many open files|KAFKA_STORAGE_ERROR";

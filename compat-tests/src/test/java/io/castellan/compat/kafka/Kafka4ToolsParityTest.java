@@ -3,6 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.FullMatrix;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @FullMatrix
+@RealProcesses("log levels")
 class Kafka4ToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("new-tools");
   private static final List<SingleBrokerClusterProcesses> PAIRS = new ArrayList<>();

@@ -6,6 +6,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
+@RealProcesses("SIGKILL and SIGSTOP")
 class KafkaClusterChaosTest {
   private static final Duration RANDOM_FAULTS =
       Duration.ofSeconds(

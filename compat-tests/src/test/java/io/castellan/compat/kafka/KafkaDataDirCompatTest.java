@@ -11,6 +11,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.ZkNodeLauncher;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @ZooKeeperOnly
+@RealProcesses("SIGKILL")
 class KafkaDataDirCompatTest {
   private static final List<String> TOPICS =
       List.of("plain", "gzipped", "lz4-ed", "zstd-ed", "snappy-ed");

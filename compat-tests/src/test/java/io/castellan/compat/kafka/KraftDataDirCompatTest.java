@@ -9,6 +9,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
@@ -76,6 +77,7 @@ class KraftDataDirCompatTest {
     "CASTELLAN, APACHE_4_4, CASTELLAN, false, DYNAMIC",
     "CASTELLAN, CASTELLAN, APACHE_4_4, false, STATIC"
   })
+  @RealProcesses("SIGKILL")
   void eachServerContinuesWithWhatTheOtherStored(
       KafkaServer tool,
       KafkaServer first,

@@ -16,6 +16,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
@@ -142,6 +143,7 @@ class KraftQuorumCompatTest {
   @ParameterizedTest(name = "led by {0}, followed by {1}")
   @CsvSource({"CASTELLAN, APACHE_4_4", "APACHE_4_4, CASTELLAN"})
   @RealTimers
+  @RealProcesses("SIGSTOP")
   void staticVotersBecomeDynamic(
       KafkaServer leader, KafkaServer follower, @TempDir Path directory) {
     try (KafkaCluster cluster =
@@ -181,6 +183,7 @@ class KraftQuorumCompatTest {
 
   @Test
   @RealTimers
+  @RealProcesses("SIGSTOP")
   void controllersJoinByThemselvesUnderEitherLeader(@TempDir Path directory) {
     List<String> config = List.of("controller.quorum.auto.join.enable=true");
     try (KafkaCluster cluster =

@@ -8,6 +8,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.KafkaRequests;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
+@RealProcesses("SIGSTOP")
 class KraftQuorumSecurityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

@@ -8,6 +8,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.testing.FullMatrix;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
+@RealProcesses("SIGKILL and SIGSTOP")
 class KraftRollingMigrationTest {
   private static final int PARTITIONS = 3;
   private static final long RECORDS_PER_STEP = 200;

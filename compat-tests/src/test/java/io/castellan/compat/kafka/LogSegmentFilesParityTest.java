@@ -11,6 +11,7 @@ import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.testing.Await;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * log directories, and compares the responses, the log files' digests, and the MBeans.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("MBeans")
 class LogSegmentFilesParityTest {
   private static final int ATTEMPTS = 3;
   private static final String MBEANS = "? MBeans\n";

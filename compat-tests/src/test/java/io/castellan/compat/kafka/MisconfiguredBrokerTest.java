@@ -10,6 +10,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @ZooKeeperOnly
+@RealProcesses("exit codes and the last words of a failed start")
 class MisconfiguredBrokerTest {
   private static final List<String> BROKER_CONFIG = List.of("offsets.topic.num.partitions=1");
 

@@ -8,6 +8,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
 @ZooKeeperOnly
+@RealProcesses("SIGKILL")
 class PreparedTxnCoordinatorFailoverTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -7,6 +7,7 @@ import io.castellan.compat.client.ShareConsumerFailoverVerifier;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * that a consumer accepted may be redelivered.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("SIGKILL")
 class ShareGroupBrokerCrashTest {
   private static final String RECORDS = "3000";
   private final int zooKeeperPort = FreePorts.free();

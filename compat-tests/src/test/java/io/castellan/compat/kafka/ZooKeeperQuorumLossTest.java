@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.zk.ZkEnsemble;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
 @ZooKeeperOnly
+@RealProcesses("SIGKILL and SIGSTOP")
 class ZooKeeperQuorumLossTest {
   private static final int BROKERS = 3;
   private static final int PARTITIONS = 3;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.Concurrently;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
@@ -21,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
@@ -123,15 +123,9 @@ final class NodeProcesses implements AutoCloseable {
 
   /** Starts nodes together, because each waits for a quorum. */
   void start(Launcher launcher, List<Integer> ids) {
-    List<CompletableFuture<Void>> starts = new ArrayList<>();
-    for (int id : ids) {
-      ReadinessProbe ready = ReadinessProbe.kafka(port(id));
-      starts.add(
-          CompletableFuture.runAsync(
-              () -> running.put(id, launcher.start(properties(id), ready)),
-              start -> new Thread(start, "start-node-" + id).start()));
-    }
-    CompletableFuture.allOf(starts.toArray(CompletableFuture<?>[]::new)).join();
+    ids.forEach(this::port);
+    Concurrently.start(
+        ids, id -> running.put(id, launcher.start(properties(id), ReadinessProbe.kafka(port(id)))));
   }
 
   void stop(int id) {

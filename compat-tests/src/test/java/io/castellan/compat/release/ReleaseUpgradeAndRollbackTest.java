@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.release.SingleNode.Layout;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that this version reads the data that a release stored, and that a rollback works. */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("SIGKILL")
 class ReleaseUpgradeAndRollbackTest {
   @TempDir Path directory;
 

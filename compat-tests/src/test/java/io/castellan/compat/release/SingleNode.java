@@ -9,6 +9,7 @@ import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.amqp.Product;
 import io.castellan.compat.amqp.ProtocolPlugin;
 import io.castellan.compat.client.ZnodeTestDataWriter;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
@@ -53,7 +54,6 @@ final class SingleNode implements AutoCloseable {
   /** Nothing expires, and little data suffices for several segments and for snapshots. */
   private static final String BROKER =
       """
-      log.dirs=data/logs
       log.segment.bytes=50000
       metadata.log.max.record.bytes.between.snapshots=4096
       log.retention.ms=-1
@@ -81,6 +81,7 @@ final class SingleNode implements AutoCloseable {
   private final Layout layout;
   private final List<String> broker = new ArrayList<>(BROKER.lines().toList());
   private final List<String> arguments = new ArrayList<>();
+  private boolean hasAmqp;
   private ReadinessProbe ready;
   private @Nullable ServerProcess process;
 
@@ -95,7 +96,8 @@ final class SingleNode implements AutoCloseable {
       enableAmqp();
       return;
     }
-    arguments.addAll(List.of("run", "--server-properties", "server.properties"));
+    arguments.addAll(List.of("run", "--server-properties", directory + "/server.properties"));
+    configure("log.dirs=" + directory.resolve("data/logs"));
     ready = ReadinessProbe.kafka(kafkaPort);
     configure(
         "authorizer.class.name="
@@ -103,13 +105,13 @@ final class SingleNode implements AutoCloseable {
                 ? "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
                 : "kafka.security.authorizer.AclAuthorizer"));
     if (layout == Layout.ZOOKEEPER) {
-      arguments.addAll(List.of("--zoo-cfg", "zoo.cfg"));
+      arguments.addAll(List.of("--zoo-cfg", directory + "/zoo.cfg"));
       Files.write(
           directory.resolve("zoo.cfg"),
           List.of(
               "tickTime=1000",
-              "dataDir=data/zookeeper",
-              "dataLogDir=data/zookeeper-log",
+              "dataDir=" + directory.resolve("data/zookeeper"),
+              "dataLogDir=" + directory.resolve("data/zookeeper-log"),
               "snapCount=50",
               "preAllocSize=64",
               "clientPort=" + metadataPort,
@@ -145,6 +147,7 @@ final class SingleNode implements AutoCloseable {
   }
 
   void enableAmqp() throws IOException {
+    hasAmqp = true;
     Files.writeString(directory.resolve("enabled_plugins"), "[rabbitmq_management].");
     Files.write(
         directory.resolve("rabbitmq.conf"),
@@ -179,6 +182,12 @@ final class SingleNode implements AutoCloseable {
 
   void start(List<Path> classes) throws IOException {
     Files.write(directory.resolve("server.properties"), broker);
+    // AMQP takes its settings from the environment, so it needs a process.
+    if (!hasAmqp && classes.equals(ReleasedCastellanBuild.currentClasses())) {
+      process =
+          CastellanProcessLauncher.run(directory, ready, arguments.subList(1, arguments.size()));
+      return;
+    }
     Map<String, String> environment =
         Map.ofEntries(
             Map.entry("HOME", directory.toString()),

@@ -458,12 +458,12 @@ class StoredDataTest {
             "log.dirs=" + directory.resolve("data/logs" + id),
             "log.retention.ms=-1",
             "controlled.shutdown.enable=false"));
-    return ReleasedCastellanBuild.launch(
-        classes,
-        home,
-        Map.of(),
-        ReadinessProbe.kafka(port),
-        List.of("run", "--server-properties", "server.properties"));
+    ReadinessProbe ready = ReadinessProbe.kafka(port);
+    String config = home.resolve("server.properties").toString();
+    return classes.equals(currentClasses())
+        ? CastellanProcessLauncher.run(home, ready, List.of("--server-properties", config))
+        : ReleasedCastellanBuild.launch(
+            classes, home, Map.of(), ready, List.of("run", "--server-properties", config));
   }
 
   private static List<String> dynamicConfigs(Admin admin) throws Exception {

@@ -14,6 +14,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.S3FaultProxy;
 import io.castellan.compat.harness.S3FaultProxy.Fault;
 import io.castellan.compat.harness.SeaweedServer;
@@ -57,6 +58,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
+@RealProcesses("SIGKILL and SIGSTOP")
 class TieredFaultsTest {
   private static final Duration RANDOM_EVENTS =
       Duration.ofSeconds(

@@ -20,6 +20,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
@@ -76,6 +77,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @MethodSource("subjects")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init") // The fields are set for each subject.
+@RealProcesses("MBeans")
 class TieredScenariosTest {
   private static final List<Integer> FIRST = List.of(1);
   private static final List<Integer> BOTH = List.of(1, 2);

@@ -1,18 +1,13 @@
 package io.castellan.compat.tools;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.SelfSignedKeyStore;
-import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -124,17 +119,8 @@ final class SecuredCluster implements AutoCloseable {
             clientConfig(user, PASSWORD).entrySet().stream().map(Object::toString).toList());
     List<String> line = new ArrayList<>(List.of(arguments));
     line.addAll(List.of("--command-config", config.toString()));
-    var out = new ByteArrayOutputStream();
-    var err = new ByteArrayOutputStream();
-    var terminal =
-        new Terminal(
-            new ByteArrayInputStream(input.getBytes(UTF_8)),
-            new PrintStream(out, true, UTF_8),
-            new PrintStream(err, true, UTF_8),
-            false,
-            false);
-    int exitCode = CommandTree.run(line, terminal, Map.of("XDG_CONFIG_HOME", directory.toString()));
-    return new CliToolResult(exitCode, out.toString(UTF_8), err.toString(UTF_8), "");
+    return CastellanProcessLauncher.toolInJvm(
+        line, input, Map.of("XDG_CONFIG_HOME", directory.toString()));
   }
 
   @Override

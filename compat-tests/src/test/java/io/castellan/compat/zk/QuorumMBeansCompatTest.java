@@ -8,6 +8,7 @@ import io.castellan.compat.harness.Concurrently;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @FullMatrix
+@RealProcesses("MBeans")
 class QuorumMBeansCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.testing.FreePorts;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Simulates a full disk by limiting the file size of a running server. */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("a limit on the size of files")
 class ZkFullDiskTest {
   private static final String ROOT = "/load";
   private static final int NEVER = Integer.MAX_VALUE;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -92,6 +93,7 @@ class ZkHealthCheckCompatTest {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   @Test
+  @RealProcesses("SIGSTOP")
   void aMemberFindsOutWhetherApachesServersCanDoWithoutIt() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("can-stop");
         ZkEnsemble ensemble = new ZkEnsemble(workspace.directory("ensemble"))) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * ZooKeeper after the same requests.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("MBeans")
 class ZkJmxCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final String BEANS = "org.apache.ZooKeeperService:*";

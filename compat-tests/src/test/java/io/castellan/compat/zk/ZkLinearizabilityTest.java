@@ -3,6 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
+@RealProcesses("SIGKILL and SIGSTOP")
 class ZkLinearizabilityTest {
   private static final Duration FULL_RUN_DURATION = Duration.ofMinutes(5);
   private static final int SERVERS = 3;

@@ -3,6 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Apache ZooKeeper's.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("a path that is relative to the working directory")
 class ZkReconfigValidationCompatTest {
   private static final int GET_DATA = 4;
   private static final long ANY_VERSION = -1;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Repeatedly sends SIGKILL to a server during creates, reusing one data directory. */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("SIGKILL")
 class ZkSigkillDurabilityTest {
   private static final int ROUNDS = CompatibilityMatrix.isFull() ? 50 : 2;
 
