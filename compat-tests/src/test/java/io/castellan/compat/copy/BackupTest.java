@@ -14,6 +14,7 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ class BackupTest {
   @TempDir Path root;
 
   @Test
+  @FullMatrix
   void throughADirectory() throws Exception {
     backUpAndRestore(Files.createDirectory(root.resolve("backups")).toString(), 2, 1);
   }

@@ -46,6 +46,7 @@ class KraftRollingMigrationTest {
    * Kills only nodes that are to be replaced anyway, so that Apache's server starts least often.
    */
   @Test
+  @FullMatrix
   void combinedNodesAreReplacedAndRestored() throws Exception {
     try (KafkaCluster cluster = cluster(Voters.STATIC).add(Roles.COMBINED, 1, 2, 3);
         Migration migration = new Migration(cluster)) {

@@ -13,6 +13,7 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -124,8 +125,9 @@ class MixedClientConsumerGroupTest {
   }
 
   @Test
+  @FullMatrix
   void groupWithManyMembersLosesNoCommitWhenCoordinatorRestarts() throws Exception {
-    int members = CompatibilityMatrix.isFull() ? 300 : 30;
+    int members = 300;
     try (GroupFixture group = new GroupFixture(members)) {
       group.join(ApacheRelease.KAFKA_3_9_2, "many", members * 2 / 3);
       group.join(ApacheRelease.KAFKA_4_4_0, "more", members - members * 2 / 3);

@@ -37,6 +37,7 @@ import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -150,6 +151,7 @@ class BalanceAccidentsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void secondCommandIsRefusedOrTakesOver(boolean kraft) throws Exception {
+    CompatibilityMatrix.sample(!kraft);
     BalanceSite cluster = grown(kraft);
     BalanceSite.Command first = cluster.run("rebalance --execute " + CRAWL).awaitMoves();
     cluster.run("drain 3 --execute").expect(1, "The rebalance is running or was interrupted");
@@ -164,6 +166,7 @@ class BalanceAccidentsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void movesToADeadTargetAreCancelled(boolean kraft) throws Exception {
+    CompatibilityMatrix.sample(kraft);
     BalanceSite cluster = grown(kraft);
     Machine target = cluster.spares.get(0);
     BalanceSite.Command run = cluster.run("rebalance --execute --wait=3 " + CRAWL).awaitMoves();
@@ -389,6 +392,7 @@ class BalanceAccidentsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void movesBetweenDisksAreThrottledCancelledAndResumed(boolean kraft) throws Exception {
+    CompatibilityMatrix.sample(kraft);
     BalanceSite cluster = closer.add(new BalanceSite(root, kraft, 1, "small", "large"));
     cluster.fill(24);
     cluster.start(cluster.spares);
@@ -673,6 +677,7 @@ class BalanceAccidentsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void automaticBalancingWaitsForOthersAndThenFillsANewBroker(boolean kraft) throws Exception {
+    CompatibilityMatrix.sample(kraft);
     BalanceSite cluster = closer.add(new BalanceSite(root, kraft, 1));
     cluster.configure("castellan.auto.balance.enable", "true");
     cluster.configure("castellan.auto.balance.interval.ms", "300");

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -38,6 +39,7 @@ class ClusterGrowthTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void growsAndShrinksWithoutLoss(boolean kraft, @TempDir Path root) throws Exception {
+    CompatibilityMatrix.sample(kraft);
     try (BalanceSite cluster = new BalanceSite(root.resolve("growth"), kraft, 2)) {
       QueueWorkload queues =
           new QueueWorkload(cluster.site, Layouts.withAmqp(cluster.brokers).subList(0, 3));
