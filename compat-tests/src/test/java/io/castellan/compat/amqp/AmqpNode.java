@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.ConnectionFactory;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.server.amqp.ctl.CliTool;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -42,7 +42,7 @@ public final class AmqpNode implements AutoCloseable {
   private final Map<String, String> environment = new HashMap<>();
 
   /** The server, then its helpers. Empty if the tests did not start the server. */
-  private final List<ServerProcess> processes = new ArrayList<>();
+  private final List<TestServer> processes = new ArrayList<>();
 
   private boolean sharesPortMapper;
 
@@ -129,7 +129,7 @@ public final class AmqpNode implements AutoCloseable {
     try {
       launch(directory);
     } catch (IOException | RuntimeException e) {
-      processes.forEach(ServerProcess::kill);
+      processes.forEach(TestServer::kill);
       throw e;
     }
     return this;
@@ -172,7 +172,7 @@ public final class AmqpNode implements AutoCloseable {
   }
 
   /** Returns the server's process. */
-  public ServerProcess process() {
+  public TestServer process() {
     assumeOwned();
     return processes.get(0);
   }
@@ -239,7 +239,7 @@ public final class AmqpNode implements AutoCloseable {
     assumeOwned();
     Path bin =
         product == Product.CASTELLAN
-            ? CastellanProcessLauncher.home().resolve("bin")
+            ? CastellanLauncher.home().resolve("bin")
             : RabbitInstallation.find().orElseThrow().bin();
     List<String> command = new ArrayList<>(List.of(bin.resolve(program).toString()));
     command.addAll(List.of(arguments));
@@ -289,7 +289,7 @@ public final class AmqpNode implements AutoCloseable {
 
   /** Kills the server with SIGKILL, and starts it again on its data and ports. */
   public void killAndRestart() throws IOException {
-    processes.forEach(ServerProcess::kill);
+    processes.forEach(TestServer::kill);
     startAgain();
   }
 
@@ -303,9 +303,9 @@ public final class AmqpNode implements AutoCloseable {
   @Override
   public void close() {
     try {
-      processes.stream().limit(1).forEach(ServerProcess::close);
+      processes.stream().limit(1).forEach(TestServer::close);
     } finally {
-      processes.stream().skip(1).forEach(ServerProcess::kill);
+      processes.stream().skip(1).forEach(TestServer::kill);
     }
   }
 
@@ -314,7 +314,7 @@ public final class AmqpNode implements AutoCloseable {
     return product.toString();
   }
 
-  List<ServerProcess> processes() {
+  List<TestServer> processes() {
     return List.copyOf(processes);
   }
 
@@ -368,7 +368,7 @@ public final class AmqpNode implements AutoCloseable {
               .contains("Server startup complete");
         };
     if (product == Product.CASTELLAN) {
-      processes.add(CastellanProcessLauncher.rabbitMqServer(directory, environment, ready));
+      processes.add(CastellanLauncher.rabbitMqServer(directory, environment, ready));
     } else {
       RabbitInstallation rabbit = RabbitInstallation.find().orElseThrow();
       rabbit.environment(directory).forEach(environment::putIfAbsent);

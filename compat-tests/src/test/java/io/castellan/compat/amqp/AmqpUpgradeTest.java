@@ -9,7 +9,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
@@ -62,7 +62,7 @@ class AmqpUpgradeTest {
     final int clusterPort = FreePorts.free();
     final int controllerPort = FreePorts.free();
     List<String> arguments = List.of("rabbitmq-server");
-    @Nullable ServerProcess process;
+    @Nullable TestServer process;
 
     void configure(boolean besideKafka) throws IOException {
       List<String> conf =
@@ -141,7 +141,7 @@ class AmqpUpgradeTest {
           () -> node.http("GET", path, "").status() == 200);
     }
 
-    ServerProcess process() {
+    TestServer process() {
       return requireNonNull(process);
     }
   }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.deployment.ExternalCommand;
 import io.castellan.compat.harness.BinScriptsFixture;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ class MqttKafkaManualTest {
     ThirdParty.require(
         shell("command -v mosquitto_pub && command -v curl").succeeds(),
         "Install mosquitto-clients and curl");
-    Path project = CastellanProcessLauncher.home();
+    Path project = CastellanLauncher.home();
     BinScriptsFixture.create(home);
     Files.createDirectory(home.resolve("config"));
     for (String sample : List.of("config/zoo.cfg", "config/server.properties")) {

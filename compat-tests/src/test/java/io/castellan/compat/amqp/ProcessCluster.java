@@ -9,7 +9,7 @@ import io.castellan.compat.deployment.SimulatedContainerNetwork;
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ServerLogErrorScanner;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -37,7 +37,7 @@ final class ProcessCluster implements AutoCloseable {
   private final BinScriptsFixture scripts;
   private final @Nullable SimulatedContainerNetwork network;
   private final List<Host> hosts = new ArrayList<>();
-  private final ServerProcess proxy;
+  private final TestServer proxy;
 
   /** One node and its machine. */
   final class Host {
@@ -58,7 +58,7 @@ final class ProcessCluster implements AutoCloseable {
     private final int httpPort = network == null ? FreePorts.free() : 15672;
     private final @Nullable String namespace;
     private final Map<String, String> variables = new HashMap<>();
-    private @Nullable ServerProcess process;
+    private @Nullable TestServer process;
 
     private Host(Path root, String name) throws IOException {
       home = Files.createDirectories(root.resolve(name));
@@ -123,8 +123,7 @@ final class ProcessCluster implements AutoCloseable {
 
     void launch() {
       process =
-          ServerProcess.start(
-              node, command("rabbitmq-server"), home, Map.of(), () -> true, PATIENCE);
+          TestServer.start(node, command("rabbitmq-server"), home, Map.of(), () -> true, PATIENCE);
     }
 
     void awaitStart() {
@@ -137,7 +136,7 @@ final class ProcessCluster implements AutoCloseable {
       }
     }
 
-    ServerProcess process() {
+    TestServer process() {
       return requireNonNull(process);
     }
 
@@ -182,7 +181,7 @@ final class ProcessCluster implements AutoCloseable {
     proxy = startProxy(Files.createDirectories(root.resolve("haproxy")));
   }
 
-  private ServerProcess startProxy(Path directory) throws IOException {
+  private TestServer startProxy(Path directory) throws IOException {
     List<String> lines = new ArrayList<>();
     lines.add("global\nmaxconn 256");
     lines.add("defaults\nmode tcp\noption redispatch 1\ntimeout connect 5s");
@@ -197,7 +196,7 @@ final class ProcessCluster implements AutoCloseable {
       lines.add(host.backend(host.httpPort));
     }
     Path config = Files.write(directory.resolve("haproxy.cfg"), lines);
-    return ServerProcess.start(
+    return TestServer.start(
         "haproxy",
         List.of(HAPROXY.toString(), "-db", "-f", config.toString()),
         directory,

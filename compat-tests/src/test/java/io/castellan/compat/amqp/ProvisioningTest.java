@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.libraries.ExternalProgramRunner;
 import io.castellan.testing.FullMatrix;
@@ -110,9 +110,7 @@ class ProvisioningTest {
     Map<String, String> variables = new HashMap<>(node.environment());
     variables.put(
         "PATH",
-        CastellanProcessLauncher.home().resolve("bin")
-            + File.pathSeparator
-            + System.getenv("PATH"));
+        CastellanLauncher.home().resolve("bin") + File.pathSeparator + System.getenv("PATH"));
     variables.put("LC_ALL", "C.UTF-8");
 
     // Puppet runs the tools with another home directory.

@@ -1,7 +1,7 @@
 package io.castellan.compat.amqp;
 
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
@@ -64,8 +64,7 @@ record RabbitInstallation(Path bin) {
   }
 
   /** Starts Erlang's port mapper, which the server would otherwise leave behind as a daemon. */
-  ServerProcess startPortMapper(Path directory, Map<String, String> environment)
-      throws IOException {
+  TestServer startPortMapper(Path directory, Map<String, String> environment) throws IOException {
     int port = Integer.parseInt(environment.getOrDefault("ERL_EPMD_PORT", ""));
     ReadinessProbe listening =
         () -> {
@@ -77,10 +76,9 @@ record RabbitInstallation(Path bin) {
         "epmd", Files.createDirectories(directory.resolve("epmd")), environment, listening);
   }
 
-  ServerProcess start(
+  TestServer start(
       String program, Path directory, Map<String, String> environment, ReadinessProbe ready) {
     List<String> command = List.of(bin.resolve(program).toString());
-    return ServerProcess.start(
-        program, command, directory, environment, ready, Duration.ofMinutes(3));
+    return TestServer.start(program, command, directory, environment, ready, Duration.ofMinutes(3));
   }
 }

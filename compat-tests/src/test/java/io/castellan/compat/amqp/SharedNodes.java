@@ -2,8 +2,8 @@ package io.castellan.compat.amqp;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerLogErrorScanner;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -105,7 +105,7 @@ public final class SharedNodes {
   }
 
   private static void end() {
-    NODES.values().forEach(node -> node.processes().forEach(ServerProcess::kill));
+    NODES.values().forEach(node -> node.processes().forEach(TestServer::kill));
     WORKSPACE.close();
   }
 }

@@ -7,10 +7,10 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
@@ -41,7 +41,7 @@ class AmqpBrowserTest {
   private static final int MANAGEMENT_PORT = FreePorts.free();
   private static final int CONSOLE_PORT = FreePorts.free();
 
-  private static ServerProcess node;
+  private static TestServer node;
   private static HeadlessBrowser browser;
   private static Path downloads;
 
@@ -63,8 +63,7 @@ class AmqpBrowserTest {
             "castellan.amqp.enable=true",
             "castellan.amqp.config.file=" + conf,
             "castellan.console.listener=127.0.0.1:" + CONSOLE_PORT);
-    node =
-        CastellanProcessLauncher.combinedUnder(List.of(), directory, FreePorts.free(), properties);
+    node = CastellanLauncher.combinedUnder(List.of(), directory, FreePorts.free(), properties);
     browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
     ReadinessProbe ready = ReadinessProbe.http(CONSOLE_PORT, "/health/ready");
     Await.until("the node to become ready", Duration.ofMinutes(1), ready::isReady);

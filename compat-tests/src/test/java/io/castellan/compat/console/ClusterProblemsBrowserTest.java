@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.deployment.ExternalCommand;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
@@ -56,7 +56,7 @@ class ClusterProblemsBrowserTest {
   private final String bootstrapServer = "127.0.0.1:" + kafkaPort;
 
   @TempDir private Path directory;
-  private ServerProcess node;
+  private TestServer node;
 
   @BeforeAll
   static void startBrowser(@TempDir Path home) throws IOException {
@@ -201,7 +201,7 @@ class ClusterProblemsBrowserTest {
   private void startNode(List<String> wrapper, String... brokerProperties) {
     List<String> lines = new ArrayList<>(List.of(brokerProperties));
     lines.add("castellan.console.listener=127.0.0.1:" + consolePort);
-    node = CastellanProcessLauncher.combinedUnder(wrapper, directory, kafkaPort, lines);
+    node = CastellanLauncher.combinedUnder(wrapper, directory, kafkaPort, lines);
     ReadinessProbe ready = ReadinessProbe.http(consolePort, "/health/ready");
     Await.until("the node to become ready", Duration.ofMinutes(1), ready::isReady);
   }

@@ -3,10 +3,10 @@ package io.castellan.compat.console;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -54,7 +54,7 @@ class DailyTasksBrowserTest {
   private static final List<String> mails = new CopyOnWriteArrayList<>();
 
   private static String root;
-  private static ServerProcess console;
+  private static TestServer console;
   private static FakeConnect connect;
   private static HeadlessBrowser browser;
   private static Admin admin;
@@ -68,14 +68,14 @@ class DailyTasksBrowserTest {
     int consolePort = FreePorts.free();
     String brokers = "127.0.0.1:" + kafkaPort;
     started(
-        CastellanProcessLauncher.combined(
+        CastellanLauncher.combined(
             directory,
             zooKeeperPort,
             kafkaPort,
             List.of("broker.id=1"),
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
     started(
-        CastellanProcessLauncher.kafka(
+        CastellanLauncher.kafka(
             Files.createDirectory(directory.resolve("second")),
             FreePorts.free(),
             "127.0.0.1:" + zooKeeperPort,
@@ -112,7 +112,7 @@ class DailyTasksBrowserTest {
             List.of("bootstrap.servers=" + brokers, "castellan.console.read.only=true"));
     console =
         started(
-            CastellanProcessLauncher.console(
+            CastellanLauncher.console(
                 Files.createDirectory(directory.resolve("console")),
                 consolePort,
                 "--cluster",

@@ -1,7 +1,7 @@
 package io.castellan.compat.console;
 
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.ThirdParty;
@@ -45,14 +45,14 @@ final class HeadlessBrowser implements AutoCloseable {
   /** Debian's build of Chromium without the tabs and toolbars, which are costly even if unseen. */
   private static final Path HEADLESS_SHELL = Path.of("/usr/lib/chromium/chromium-headless-shell");
 
-  private final ServerProcess chromeDriver;
+  private final TestServer chromeDriver;
   private final RemoteWebDriver driver;
 
   HeadlessBrowser(Path directory, Path downloads) throws IOException {
     Files.createDirectories(downloads);
     int port = FreePorts.free();
     chromeDriver =
-        ServerProcess.start(
+        TestServer.start(
             "chromedriver",
             List.of(onPath("chromedriver").orElseThrow().toString(), "--port=" + port),
             Files.createDirectories(directory),

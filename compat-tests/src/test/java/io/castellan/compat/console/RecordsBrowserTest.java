@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
@@ -66,7 +66,7 @@ class RecordsBrowserTest {
   private static final int CONSOLE_PORT = FreePorts.free();
   private static final int REGISTRY_PORT = FreePorts.free();
 
-  private static ServerProcess node;
+  private static TestServer node;
   private static HeadlessBrowser browser;
   private static Path downloads;
 
@@ -77,7 +77,7 @@ class RecordsBrowserTest {
         List.of(
             "castellan.console.listener=127.0.0.1:" + CONSOLE_PORT,
             "castellan.schema.registry.listener=127.0.0.1:" + REGISTRY_PORT);
-    node = CastellanProcessLauncher.combinedUnder(List.of(), directory, KAFKA_PORT, properties);
+    node = CastellanLauncher.combinedUnder(List.of(), directory, KAFKA_PORT, properties);
     downloads = directory.resolve("downloads");
     browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
     ReadinessProbe ready = ReadinessProbe.http(CONSOLE_PORT, "/health/ready");
@@ -317,7 +317,7 @@ class RecordsBrowserTest {
     String[] all =
         Stream.concat(Stream.of(options), Stream.of("--bootstrap-server=127.0.0.1:" + KAFKA_PORT))
             .toArray(String[]::new);
-    try (ServerProcess console = CastellanProcessLauncher.console(directory, port, all)) {
+    try (TestServer console = CastellanLauncher.console(directory, port, all)) {
       browser
           .open("http://127.0.0.1:" + port + "/topics/mixed/messages/0/0")
           .expect(text, "Schema 1", "bold");

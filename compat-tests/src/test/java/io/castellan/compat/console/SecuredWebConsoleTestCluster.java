@@ -1,8 +1,8 @@
 package io.castellan.compat.console;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -35,7 +35,7 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
   private final Path directory;
   private final String webhookUrl;
   private final List<Ports> ports = new ArrayList<>();
-  private final Map<Integer, ServerProcess> running = new TreeMap<>();
+  private final Map<Integer, TestServer> running = new TreeMap<>();
 
   SecuredWebConsoleTestCluster(Path directory, String webhookUrl) throws IOException {
     this.directory = directory;
@@ -122,8 +122,8 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
   }
 
   private void launch(int id) {
-    ServerProcess process =
-        CastellanProcessLauncher.run(
+    TestServer process =
+        CastellanLauncher.run(
             home(id),
             ReadinessProbe.http(ports(id).console(), "/health/live"),
             List.of(
@@ -183,6 +183,6 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    running.values().forEach(ServerProcess::kill);
+    running.values().forEach(TestServer::kill);
   }
 }

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SeaweedServer;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
 import io.castellan.testing.ThirdParty;
@@ -74,8 +74,8 @@ class BackupTest {
           load.awaitMore();
         }
         load.stop();
-        try (ServerProcess killed =
-            CastellanProcessLauncher.startTool(root, (backup + " --throttle 0.001").split(" "))) {
+        try (TestServer killed =
+            CastellanLauncher.startTool(root, (backup + " --throttle 0.001").split(" "))) {
           Await.until("its progress", TIMEOUT, () -> killed.output().contains("Lag: "));
           killed.kill();
         }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
@@ -287,7 +287,7 @@ final class CopyLoad implements AutoCloseable {
   }
 
   static String expect(String command, int exitCode, String text) {
-    CliToolResult result = CastellanProcessLauncher.tool(command.split(" "));
+    CliToolResult result = CastellanLauncher.tool(command.split(" "));
     String output = result.out() + result.err();
     assertEquals(exitCode, result.exitCode(), output);
     assertTrue(output.contains(text), output);

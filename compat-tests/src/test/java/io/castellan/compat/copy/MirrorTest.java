@@ -11,13 +11,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
-import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
@@ -105,7 +105,7 @@ class MirrorTest {
             1,
             "cannot keep offsets");
         // Its permission to read the target comes with the source's ACLs.
-        try (ServerProcess denied = mirror(" --acls" + clusters)) {
+        try (TestServer denied = mirror(" --acls" + clusters)) {
           Await.until(
               "the refusal",
               TIMEOUT,
@@ -124,8 +124,8 @@ class MirrorTest {
   void mirrorsKafka27WithAnOldRecordFormat() throws Exception {
     List<String> lines =
         List.of("log.cleaner.backoff.ms=500", "transaction.state.log.num.partitions=2");
-    try (var first = SingleBrokerClusterProcesses.apache(ApacheRelease.KAFKA_2_7_2, root, lines);
-        ServerProcess second =
+    try (var first = SingleBroker.apache(ApacheRelease.KAFKA_2_7_2, root, lines);
+        TestServer second =
             ApacheServerLauncher.kafka(
                 ApacheRelease.KAFKA_2_7_2,
                 Files.createDirectory(root.resolve("second")),
@@ -185,7 +185,7 @@ class MirrorTest {
   private void migrate(CopyLoad load, String source, KafkaCluster target, String clusters)
       throws Exception {
     for (String side : List.of(source, target.bootstrap())) {
-      try (ServerProcess mirror = mirror(clusters)) {
+      try (TestServer mirror = mirror(clusters)) {
         awaitCopied(load, target, mirror);
         changeLeaders(side);
         awaitCopied(load, target, mirror);
@@ -196,7 +196,7 @@ class MirrorTest {
     Set<CopyLoad.Entry> consumed = CopyLoad.consume(source);
     load.awaitMore();
     expect("mirror promote --wait 0" + clusters, 1, "lacks offsets");
-    try (ServerProcess mirror = mirror(clusters)) {
+    try (TestServer mirror = mirror(clusters)) {
       load.awaitMore();
       load.stop();
       expect("mirror promote --wait 100" + clusters, 0, "Promoted");
@@ -250,11 +250,11 @@ class MirrorTest {
             CopyLoad.read(target.bootstrap(), ORDERS).size() == load.committed(ORDERS).size() + 4);
   }
 
-  private ServerProcess mirror(String options) {
-    return CastellanProcessLauncher.startTool(root, ("mirror --interval 1" + options).split(" "));
+  private TestServer mirror(String options) {
+    return CastellanLauncher.startTool(root, ("mirror --interval 1" + options).split(" "));
   }
 
-  private static void awaitCopied(CopyLoad load, KafkaCluster target, ServerProcess mirror)
+  private static void awaitCopied(CopyLoad load, KafkaCluster target, TestServer mirror)
       throws Exception {
     load.awaitMore();
     Set<CopyLoad.Entry> committed = load.committed(ORDERS);

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.BinScriptsFixture;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs the image's entry point and health check outside a container. */
 @EnabledOnOs(OS.LINUX)
 class ContainerImageScriptsTest {
-  private static final Path SCRIPTS = CastellanProcessLauncher.home().resolve("config/docker/bin");
+  private static final Path SCRIPTS = CastellanLauncher.home().resolve("config/docker/bin");
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final Path directory;
@@ -105,8 +105,8 @@ class ContainerImageScriptsTest {
             directory.resolve("data").toString(),
             "CASTELLAN_OPTS",
             "-Dcastellan.readyFile=" + readyFile);
-    try (ServerProcess server =
-        ServerProcess.start(
+    try (TestServer server =
+        TestServer.start(
             "castellan", command, directory, variables, () -> Files.exists(readyFile), TIMEOUT)) {
       assertFalse(Files.exists(Path.of(readyFile + ".status")), server.output());
     }
@@ -134,7 +134,7 @@ class ContainerImageScriptsTest {
             "localhost:" + zooKeeperPort,
             "KAFKA_LISTENERS",
             "PLAINTEXT://127.0.0.1:" + port);
-    try (ServerProcess server = start(variables, () -> true)) {
+    try (TestServer server = start(variables, () -> true)) {
       Await.until(
           "the ready line", TIMEOUT, () -> server.output().contains("[KafkaServer id=7] started"));
       assertTrue(ReadinessProbe.kafka(port).isReady());
@@ -172,7 +172,7 @@ class ContainerImageScriptsTest {
     assertTrue(health("live").succeeds(), "A server that is still starting is live");
     assertFalse(health("ready").succeeds());
 
-    try (ServerProcess server = start(variables, () -> readyFile.toFile().length() > 0)) {
+    try (TestServer server = start(variables, () -> readyFile.toFile().length() > 0)) {
       Await.until("the liveness check", TIMEOUT, health("live")::succeeds);
       assertEquals(
           new ExternalCommand.Result(1, "ZooKeeper has no quorum\n", ""), health("ready").run());
@@ -199,7 +199,7 @@ class ContainerImageScriptsTest {
         .with(SCRIPTS.resolve("castellan-entrypoint").toString());
   }
 
-  private ServerProcess start(Map<String, String> variables, ReadinessProbe ready) {
+  private TestServer start(Map<String, String> variables, ReadinessProbe ready) {
     Path home = directory.resolve("home");
     BinScriptsFixture.create(home);
     ExternalCommand command =
@@ -207,7 +207,7 @@ class ContainerImageScriptsTest {
             .with("CASTELLAN_READY_FILE=" + readyFile)
             .with("CASTELLAN_DATA_DIR=" + directory.resolve("data"))
             .with(SCRIPTS.resolve("castellan-docker-run").toString());
-    return ServerProcess.start("castellan", command.words(), directory, variables, ready, TIMEOUT);
+    return TestServer.start("castellan", command.words(), directory, variables, ready, TIMEOUT);
   }
 
   private ExternalCommand health(String mode) {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -98,7 +98,7 @@ class HelmResizeTest {
     ExternalCommand.Result result =
         ExternalCommand.of("env", "PATH=" + directory + ":" + System.getenv("PATH"))
             .with("CASTELLAN_ACCOUNT_DIR=" + directory, "CLUSTER=" + cluster)
-            .with(CastellanProcessLauncher.home() + "/config/docker/bin/castellan-resize")
+            .with(CastellanLauncher.home() + "/config/docker/bin/castellan-resize")
             .with(args.subList(args.indexOf("resize") + 1, args.size()))
             .run();
 

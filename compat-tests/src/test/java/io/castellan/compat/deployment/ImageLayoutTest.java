@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.BinScriptsFixture;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -49,7 +49,7 @@ class ImageLayoutTest {
     assumeTrue(
         ExternalCommand.of("unshare", "--mount", "--pid", "--fork", "true").succeeds(),
         "Namespaces need root");
-    Path home = CastellanProcessLauncher.home();
+    Path home = CastellanLauncher.home();
     for (Path dir : new Path[] {home, directory, Path.of(System.getProperty("user.home"))}) {
       assumeTrue(
           Files.getFileStore(dir).equals(Files.getFileStore(Path.of("/"))),
@@ -286,8 +286,8 @@ class ImageLayoutTest {
   }
 
   private String awaitBroker(String commands) throws IOException {
-    try (ServerProcess server =
-        ServerProcess.start(
+    try (TestServer server =
+        TestServer.start(
             "castellan", script(commands).words(), directory, Map.of(), () -> true, TIMEOUT)) {
       try {
         Await.until(
@@ -308,7 +308,7 @@ class ImageLayoutTest {
   }
 
   private ExternalCommand script(String commands, String uid) {
-    Path home = CastellanProcessLauncher.home();
+    Path home = CastellanLauncher.home();
     Path resources = home.resolve("compat-tests/src/test/resources/io/castellan/compat/deployment");
     return ExternalCommand.of("unshare", "--mount", "--pid", "--kill-child", "bash")
         .with(resources.resolve("run-in-layout.sh").toString())

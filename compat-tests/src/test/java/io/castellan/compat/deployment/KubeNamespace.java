@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -116,7 +116,7 @@ final class KubeNamespace implements BeforeEachCallback, AfterEachCallback {
 
   /** Returns a directory for the test's files. */
   Path directory() {
-    return CastellanProcessLauncher.home().resolve("compat-tests/target/kube/" + name);
+    return CastellanLauncher.home().resolve("compat-tests/target/kube/" + name);
   }
 
   /** Returns a release that is not installed yet. Its name must contain "castellan". */

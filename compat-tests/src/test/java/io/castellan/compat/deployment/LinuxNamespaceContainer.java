@@ -2,7 +2,7 @@ package io.castellan.compat.deployment;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -20,7 +20,7 @@ final class LinuxNamespaceContainer {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private static final Path RUN_SCRIPT =
-      CastellanProcessLauncher.home()
+      CastellanLauncher.home()
           .resolve("compat-tests/src/test/resources/io/castellan/compat/deployment")
           .resolve("run-container.sh");
 

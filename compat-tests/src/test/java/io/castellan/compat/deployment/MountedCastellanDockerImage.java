@@ -2,7 +2,7 @@ package io.castellan.compat.deployment;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.testing.Await;
 import io.castellan.testing.ThirdParty;
 import java.nio.file.Path;
@@ -47,7 +47,7 @@ record MountedCastellanDockerImage(Path root, YamlNode config) {
    * runtime nor cgroups.
    */
   private static String build() {
-    Path home = CastellanProcessLauncher.home();
+    Path home = CastellanLauncher.home();
     String tag = "localhost/castellan-under-test";
     ExternalCommand.of(
             "buildah", "build", "--format", "docker", "--layers", "--isolation", "chroot")

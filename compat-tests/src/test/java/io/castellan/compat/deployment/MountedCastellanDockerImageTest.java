@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -121,7 +121,7 @@ class MountedCastellanDockerImageTest {
 
   /** Starts the services of a compose file and waits until they are healthy. */
   private List<LinuxNamespaceContainer> composeUp(String name) throws IOException {
-    Path file = CastellanProcessLauncher.home().resolve("config/docker").resolve(name);
+    Path file = CastellanLauncher.home().resolve("config/docker").resolve(name);
     List<LinuxNamespaceContainer> containers = new ArrayList<>();
     for (Map.Entry<String, YamlNode> entry :
         YamlNode.parse(Files.readString(file)).get("services").entries().entrySet()) {

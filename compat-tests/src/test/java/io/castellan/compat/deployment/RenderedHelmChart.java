@@ -1,6 +1,6 @@
 package io.castellan.compat.deployment;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.testing.ThirdParty;
 import java.nio.file.Path;
@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  * the namespace "streams".
  */
 record RenderedHelmChart(List<YamlNode> manifests) {
-  static final Path DIRECTORY = CastellanProcessLauncher.home().resolve("config/helm/castellan");
+  static final Path DIRECTORY = CastellanLauncher.home().resolve("config/helm/castellan");
 
   private static final Pattern VARIABLE_REFERENCE = Pattern.compile("\\$\\$|\\$\\((\\w+)\\)");
 

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.deployment.ExternalCommand;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -148,7 +148,7 @@ class DebianPackageTest {
     ThirdParty.require(unshare.with("ip", "link").succeeds(), "iproute2 is not installed");
     assumeFalse(Files.exists(Path.of("/var/lib/rabbitmq")), "This machine has a RabbitMQ node");
     return unshare
-        .with("bash", CastellanProcessLauncher.home().resolve(OVERLAY_SCRIPT).toString())
+        .with("bash", CastellanLauncher.home().resolve(OVERLAY_SCRIPT).toString())
         .with(scratch.toString(), newest.toString())
         .with(
             """
@@ -162,7 +162,7 @@ class DebianPackageTest {
   private static Path newestPackage() throws Exception {
     List<Path> packages =
         UnpackedReleaseArchive.list(
-            CastellanProcessLauncher.home().resolve("server/target"), "castellan_*.deb");
+            CastellanLauncher.home().resolve("server/target"), "castellan_*.deb");
     ThirdParty.require(!packages.isEmpty(), "there is no package; mvn verify builds it");
     ThirdParty.require(
         Files.isExecutable(Path.of("/usr/bin/dpkg-deb")), "dpkg-deb is not installed");

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
@@ -37,14 +37,14 @@ class KafkaQuickStartTest {
   void kafka4FormatsServerPropertiesAndRunsConnect() throws Exception {
     try (UnpackedReleaseArchive archive = unpack()) {
       format(archive, "--standalone -c config/server.properties");
-      try (ServerProcess broker = startBroker(archive, "config/server.properties")) {
+      try (TestServer broker = startBroker(archive, "config/server.properties")) {
         append(
             archive,
             "config/connect-standalone.properties",
             "plugin.path=libs/connect-file-4.3.0.jar");
         append(archive, "test.txt", "foo\nbar");
         Path sink = archive.home().resolve("test.sink.txt");
-        try (ServerProcess worker =
+        try (TestServer worker =
             archive.start(
                 () -> sink.toFile().length() == "foo\nbar\n".length(),
                 "bin/connect-standalone.sh",
@@ -73,7 +73,7 @@ class KafkaQuickStartTest {
     String file = "config/kraft/" + name + ".properties";
     try (UnpackedReleaseArchive archive = unpack()) {
       format(archive, option + "-c " + file);
-      try (ServerProcess broker = startBroker(archive, file)) {
+      try (TestServer broker = startBroker(archive, file)) {
         writeAndReadEvents(archive);
         broker.stop();
       }
@@ -84,12 +84,12 @@ class KafkaQuickStartTest {
   @Test
   void kafka2StartsZooKeeperFirstAndCountsWordsWithStreams() throws Exception {
     try (UnpackedReleaseArchive archive = unpack();
-        ServerProcess zooKeeper =
+        TestServer zooKeeper =
             archive.start(
                 ReadinessProbe.zooKeeper(zooKeeperPort),
                 "bin/zookeeper-server-start.sh",
                 "config/zookeeper.properties");
-        ServerProcess broker = startBroker(archive, "config/server.properties")) {
+        TestServer broker = startBroker(archive, "config/server.properties")) {
       writeAndReadEvents(archive);
 
       type(
@@ -100,7 +100,7 @@ class KafkaQuickStartTest {
           archive,
           "streams.properties",
           "bootstrap.servers=127.0.0.1:" + brokerPort + "\nstate.dir=streams");
-      try (ServerProcess demo =
+      try (TestServer demo =
           archive.start(
               () -> true,
               "bin/kafka-run-class.sh",
@@ -136,7 +136,7 @@ class KafkaQuickStartTest {
     type(archive, "", "kafka-storage.sh format -t " + id + " " + options);
   }
 
-  private ServerProcess startBroker(UnpackedReleaseArchive archive, String file) throws Exception {
+  private TestServer startBroker(UnpackedReleaseArchive archive, String file) throws Exception {
     return archive.start(ReadinessProbe.kafka(brokerPort), "bin/kafka-server-start.sh", file);
   }
 

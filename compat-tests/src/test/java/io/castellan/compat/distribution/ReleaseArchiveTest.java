@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.compat.deployment.ExternalCommand;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
@@ -124,7 +124,7 @@ class ReleaseArchiveTest {
 
   @Test
   void buildFailsWithoutALicenseText() throws Exception {
-    Path project = CastellanProcessLauncher.home();
+    Path project = CastellanLauncher.home();
     Path table =
         Files.writeString(
             directory.resolve("libraries.txt"),
@@ -223,12 +223,12 @@ class ReleaseArchiveTest {
           archive.home().resolve(brokerFile(archive, 0, brokerPort, "127.0.0.1:" + zooKeeperPort));
       String server = "org.apache.zookeeper.server.";
 
-      try (ServerProcess zooKeeper =
+      try (TestServer zooKeeper =
               archive.start(
                   ReadinessProbe.zooKeeper(zooKeeperPort),
                   java(
                       lib, server + "ZooKeeperServerMain", Integer.toString(zooKeeperPort), data));
-          ServerProcess broker =
+          TestServer broker =
               archive.start(
                   ReadinessProbe.kafka(brokerPort), java(libs, "kafka.Kafka", file.toString()))) {
         broker.stop();

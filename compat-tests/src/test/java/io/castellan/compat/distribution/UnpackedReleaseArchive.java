@@ -3,9 +3,9 @@ package io.castellan.compat.distribution;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.ThirdParty;
 import java.io.IOException;
@@ -45,7 +45,7 @@ final class UnpackedReleaseArchive implements AutoCloseable {
    * if the archive has not been built.
    */
   UnpackedReleaseArchive(Path directory) throws Exception {
-    Path target = CastellanProcessLauncher.home().resolve("server/target");
+    Path target = CastellanLauncher.home().resolve("server/target");
     List<Path> archives = list(target, "castellan-*.tar.gz");
     ThirdParty.require(!archives.isEmpty(), "there is no release archive; mvn verify builds it");
     Path archive =
@@ -81,10 +81,10 @@ final class UnpackedReleaseArchive implements AutoCloseable {
   }
 
   /** Starts a command in the archive's directory, and waits until the probe passes. */
-  ServerProcess start(ReadinessProbe ready, String... command) throws IOException {
+  TestServer start(ReadinessProbe ready, String... command) throws IOException {
     List<String> words = new ArrayList<>(List.of("env", "-C", home.toString()));
     words.addAll(List.of(command));
-    return ServerProcess.start(
+    return TestServer.start(
         command[0],
         words,
         Files.createTempDirectory(scratch, "process"),

@@ -30,7 +30,7 @@ public final class ApacheServerLauncher {
    * Calls {@link #zooKeeper(ApacheRelease, Path, int, List, List)} with the {@link
    * JavaCommandBuilder#LIGHTWEIGHT_OPTIONS} options.
    */
-  public static ServerProcess zooKeeper(
+  public static TestServer zooKeeper(
       ApacheRelease release, Path directory, int port, String... lines) {
     return zooKeeper(
         release, directory, port, List.of(lines), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
@@ -42,7 +42,7 @@ public final class ApacheServerLauncher {
    *
    * @param lines additional zoo.cfg lines
    */
-  public static ServerProcess zooKeeper(
+  public static TestServer zooKeeper(
       ApacheRelease release,
       Path directory,
       int port,
@@ -52,11 +52,11 @@ public final class ApacheServerLauncher {
   }
 
   /** Starts a ZooKeeper server from an existing zoo.cfg, which the server may have rewritten. */
-  public static ServerProcess zooKeeper(
+  public static TestServer zooKeeper(
       ApacheRelease release, Path zooCfg, int port, List<String> jvmOptions) {
     List<String> flags = new ArrayList<>(jvmOptions);
     flags.addAll(release.jvmFlags("WARN"));
-    return ServerProcess.start(
+    return TestServer.start(
         release.id(),
         JavaCommandBuilder.command(
             flags,
@@ -73,7 +73,7 @@ public final class ApacheServerLauncher {
    * Calls {@link #kafka(ApacheRelease, Path, int, String, List, List)} with the {@link
    * JavaCommandBuilder#LIGHTWEIGHT_OPTIONS} options.
    */
-  public static ServerProcess kafka(
+  public static TestServer kafka(
       ApacheRelease release, Path directory, int port, String zooKeeperConnect, String... lines) {
     return kafka(
         release,
@@ -90,7 +90,7 @@ public final class ApacheServerLauncher {
    *
    * @param lines additional server.properties lines
    */
-  public static ServerProcess kafka(
+  public static TestServer kafka(
       ApacheRelease release,
       Path directory,
       int port,
@@ -102,11 +102,11 @@ public final class ApacheServerLauncher {
   }
 
   /** Starts a Kafka server in the directory of an existing server.properties. */
-  static ServerProcess kafka(
+  static TestServer kafka(
       ApacheRelease release, Path properties, ReadinessProbe ready, List<String> jvmOptions) {
     List<String> flags = new ArrayList<>(jvmOptions);
     flags.addAll(release.jvmFlags("WARN"));
-    return ServerProcess.start(
+    return TestServer.start(
         release.id(),
         JavaCommandBuilder.command(
             flags, release.classPath(), "kafka.Kafka", List.of(properties.toString())),
@@ -122,7 +122,7 @@ public final class ApacheServerLauncher {
    *
    * @param controllerPort the controller listener's port, used only by the server itself
    */
-  public static ServerProcess kraft(
+  public static TestServer kraft(
       ApacheRelease release,
       Path directory,
       int port,
@@ -132,7 +132,7 @@ public final class ApacheServerLauncher {
   }
 
   /** Starts a broker in KRaft combined mode, with additional server.properties lines. */
-  public static ServerProcess kraft(
+  public static TestServer kraft(
       ApacheRelease release,
       Path directory,
       int port,
@@ -176,7 +176,7 @@ public final class ApacheServerLauncher {
    *
    * @param directory the working directory, which also holds its log
    */
-  public static ServerProcess startProgram(
+  public static TestServer startProgram(
       ApacheRelease release,
       String mainClass,
       List<String> arguments,
@@ -188,14 +188,14 @@ public final class ApacheServerLauncher {
   /**
    * Starts a main class of this module on a release's class path, without waiting for readiness.
    */
-  public static ServerProcess startProgram(
+  public static TestServer startProgram(
       ApacheRelease release, Class<?> mainClass, List<String> arguments, Path directory) {
     String classPath = release.classPath() + File.pathSeparator + TestResourceLocator.classes();
     return startProgram(release, classPath, mainClass.getName(), arguments, directory, () -> true);
   }
 
   /** Starts a broker that has a plug-in on its class path. */
-  public static ServerProcess kafkaWithPlugin(
+  public static TestServer kafkaWithPlugin(
       ApacheRelease release, ApacheRelease plugin, Path properties, ReadinessProbe ready) {
     return startProgram(
         release,
@@ -206,7 +206,7 @@ public final class ApacheServerLauncher {
         ready);
   }
 
-  private static ServerProcess startProgram(
+  private static TestServer startProgram(
       ApacheRelease release,
       String classPath,
       String mainClass,
@@ -215,7 +215,7 @@ public final class ApacheServerLauncher {
       ReadinessProbe ready) {
     List<String> flags = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     flags.addAll(release.jvmFlags("WARN"));
-    return ServerProcess.start(
+    return TestServer.start(
         release.id(),
         JavaCommandBuilder.command(flags, classPath, mainClass, arguments),
         directory,

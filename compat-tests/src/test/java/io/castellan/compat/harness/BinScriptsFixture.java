@@ -33,7 +33,7 @@ public final class BinScriptsFixture {
    */
   public static BinScriptsFixture create(Path home) {
     try {
-      Path project = CastellanProcessLauncher.home();
+      Path project = CastellanLauncher.home();
       for (String directory : List.of("bin", "libexec")) {
         try (Stream<Path> scripts = Files.walk(project.resolve(directory))) {
           for (Path script : scripts.toList()) {
@@ -67,7 +67,7 @@ public final class BinScriptsFixture {
    * Apache's client tools. {@code mvn package} creates it.
    */
   public static Path resolverJars() {
-    return CastellanProcessLauncher.home().resolve("server/target/resolver-lib");
+    return CastellanLauncher.home().resolve("server/target/resolver-lib");
   }
 
   /** Writes a jar that contains only a manifest with the main class and class path. */
@@ -75,10 +75,10 @@ public final class BinScriptsFixture {
     Manifest manifest = new Manifest();
     Attributes attributes = manifest.getMainAttributes();
     attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");
-    attributes.put(Attributes.Name.MAIN_CLASS, CastellanProcessLauncher.MAIN_CLASS);
+    attributes.put(Attributes.Name.MAIN_CLASS, CastellanLauncher.MAIN_CLASS);
     attributes.put(
         Attributes.Name.CLASS_PATH,
-        Stream.of(CastellanProcessLauncher.classPath().split(File.pathSeparator))
+        Stream.of(CastellanLauncher.classPath().split(File.pathSeparator))
             .map(entry -> Path.of(entry).toUri().toString())
             .collect(Collectors.joining(" ")));
     try (OutputStream out = Files.newOutputStream(jar);

@@ -66,7 +66,7 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
     // These options decide which servers Castellan loads.
     key.append(arguments.contains("--zoo-cfg")).append(arguments.contains("--server-properties"));
     Path directory =
-        SingleBrokerClusterProcesses.subdirectory(
+        SingleBroker.subdirectory(
             TestResourceLocator.classes().resolveSibling("class-archives"),
             UUID.nameUUIDFromBytes(key.toString().getBytes(StandardCharsets.UTF_8)).toString());
     Path archive =
@@ -82,7 +82,7 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
   }
 
   private static boolean outlastsCheckout(Path jar) {
-    return jar.startsWith(USER_HOME) && !jar.startsWith(CastellanProcessLauncher.home());
+    return jar.startsWith(USER_HOME) && !jar.startsWith(CastellanLauncher.home());
   }
 
   static void dumpDueArchives() throws IOException, InterruptedException {

@@ -24,7 +24,7 @@ class CompatibilityHarnessSelfTest {
   @Test
   void toolsThatShareOneJvmDoNotReceiveEachOthersOutput(@TempDir Path directory) {
     int port = FreePorts.free();
-    try (ServerProcess server =
+    try (TestServer server =
             ApacheServerLauncher.zooKeeper(ApacheRelease.ZOOKEEPER_3_6_3, directory, port);
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_4_14)) {
       String connect = "127.0.0.1:" + port;
@@ -50,7 +50,7 @@ class CompatibilityHarnessSelfTest {
   @Test
   void clientThatAToolLeavesOpenDoesNotSpin(@TempDir Path directory) {
     int port = FreePorts.free();
-    try (ServerProcess server = CastellanProcessLauncher.zooKeeper(directory, port);
+    try (TestServer server = CastellanLauncher.zooKeeper(directory, port);
         ApacheCliToolRunner tools =
             ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_9_6)) {
       for (String expected : List.of("[]", "[false]")) {
@@ -85,8 +85,7 @@ class CompatibilityHarnessSelfTest {
 
   @Test
   void runsToolShutdownHooksOnExit(@TempDir Path directory) {
-    try (SingleBrokerClusterProcesses servers =
-            SingleBrokerClusterProcesses.castellan(directory, List.of());
+    try (SingleBroker servers = SingleBroker.castellan(directory, List.of());
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_4_4_0)) {
       String bootstrap = servers.bootstrap();
       tools.runWithInput(
@@ -130,8 +129,8 @@ class CompatibilityHarnessSelfTest {
 
   @Test
   void closeFailsIfServerExitedUnexpectedly(@TempDir Path directory) {
-    ServerProcess server =
-        ServerProcess.start(
+    TestServer server =
+        TestServer.start(
                 "shortlived",
                 List.of("sh", "-c", "sleep 0.1; exit 3"),
                 directory,
@@ -172,7 +171,7 @@ class CompatibilityHarnessSelfTest {
         assertThrows(
             IllegalStateException.class,
             () ->
-                ServerProcess.start(
+                TestServer.start(
                     "sleeper", sleeper, directory, Map.of(), () -> false, Duration.ofMillis(50)));
     assertTrue(e.toString().contains("sleeper to become ready"), e::toString);
   }

@@ -28,8 +28,8 @@ class InJvmNodeTest {
     assumeTrue(NodePlacement.isInJvm());
     int firstPort = FreePorts.free();
     int secondPort = FreePorts.free();
-    try (ServerProcess first = zooKeeper("first", firstPort);
-        ServerProcess second = zooKeeper("second", secondPort)) {
+    try (TestServer first = zooKeeper("first", firstPort);
+        TestServer second = zooKeeper("second", secondPort)) {
       assertTrue(first.output().contains(":" + firstPort), first::output);
       assertFalse(first.output().contains(":" + secondPort), first::output);
       assertTrue(second.output().contains(":" + secondPort), second::output);
@@ -44,12 +44,12 @@ class InJvmNodeTest {
   void onlyAStopShutsTheBrokerDownCleanly() {
     assumeTrue(NodePlacement.isInJvm());
     Path marker = directory.resolve("kafka/logs/.kafka_cleanshutdown");
-    ServerProcess killed = SingleBrokerClusterProcesses.castellan(directory, List.of()).kafka();
+    TestServer killed = SingleBroker.castellan(directory, List.of()).kafka();
     killed.kill();
     assertEquals(137, killed.awaitExit());
     assertFalse(Files.exists(marker));
 
-    ServerProcess stopped = SingleBrokerClusterProcesses.castellan(directory, List.of()).kafka();
+    TestServer stopped = SingleBroker.castellan(directory, List.of()).kafka();
     stopped.stop();
     assertEquals(143, stopped.awaitExit());
     assertTrue(Files.exists(marker));
@@ -60,9 +60,7 @@ class InJvmNodeTest {
     String failure =
         assertThrows(
                 IllegalStateException.class,
-                () ->
-                    CastellanProcessLauncher.zooKeeper(
-                        directory, FreePorts.free(), "tickTime=soon"))
+                () -> CastellanLauncher.zooKeeper(directory, FreePorts.free(), "tickTime=soon"))
             .getMessage();
     assertTrue(failure.contains("ended with 2") && failure.contains("soon"), failure);
   }
@@ -92,7 +90,7 @@ class InJvmNodeTest {
   @Test
   @RealProcesses("the annotation itself")
   void markedTestGetsAProcess() throws Exception {
-    try (ServerProcess server = zooKeeper("marked", FreePorts.free())) {
+    try (TestServer server = zooKeeper("marked", FreePorts.free())) {
       assertNotEquals(ProcessHandle.current().pid(), server.pid());
     }
   }
@@ -108,8 +106,8 @@ class InJvmNodeTest {
     assertNull(NodePlacement.propertiesInJvm(options, false));
   }
 
-  private ServerProcess zooKeeper(String name, int port) throws Exception {
-    return CastellanProcessLauncher.zooKeeper(Files.createDirectory(directory.resolve(name)), port);
+  private TestServer zooKeeper(String name, int port) throws Exception {
+    return CastellanLauncher.zooKeeper(Files.createDirectory(directory.resolve(name)), port);
   }
 
   private static void run(ThreadGroup group, Runnable task) throws InterruptedException {

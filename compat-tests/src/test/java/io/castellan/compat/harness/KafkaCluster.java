@@ -176,7 +176,7 @@ public final class KafkaCluster implements AutoCloseable {
     Concurrently.start(
         IntStream.of(ids).boxed().toList(),
         id -> {
-          ServerProcess process = launcher.start(server, node(id), jvmOptions);
+          TestServer process = launcher.start(server, node(id), jvmOptions);
           allowedErrors.forEach(process::expectLogError);
           node(id).process = process;
         });
@@ -184,13 +184,13 @@ public final class KafkaCluster implements AutoCloseable {
 
   /** Shuts a node down cleanly, and returns the time until its process ended. */
   public Duration stop(int id) {
-    ServerProcess process = process(id);
+    TestServer process = process(id);
     node(id).process = null;
     return process.stop();
   }
 
   public void kill(int id) {
-    ServerProcess process = process(id);
+    TestServer process = process(id);
     node(id).process = null;
     process.kill();
     if (launcher instanceof KraftNodeLauncher) {
@@ -229,7 +229,7 @@ public final class KafkaCluster implements AutoCloseable {
   }
 
   /** Returns the process of a running node. */
-  public ServerProcess process(int id) {
+  public TestServer process(int id) {
     return requireNonNull(node(id).process, () -> "node " + id + " is not running");
   }
 

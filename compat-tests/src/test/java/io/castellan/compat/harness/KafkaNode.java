@@ -25,7 +25,7 @@ final class KafkaNode {
   /** Whether this is one of the initial voters of a KRaft quorum. */
   boolean voter;
 
-  volatile @Nullable ServerProcess process;
+  volatile @Nullable TestServer process;
 
   KafkaNode(int id, Roles roles, Path clusterDirectory) {
     this.id = id;
@@ -34,7 +34,7 @@ final class KafkaNode {
   }
 
   Path directory() {
-    return SingleBrokerClusterProcesses.subdirectory(clusterDirectory, "node-" + id);
+    return SingleBroker.subdirectory(clusterDirectory, "node-" + id);
   }
 
   boolean isRunning() {

@@ -37,10 +37,10 @@ public enum KafkaServer {
   }
 
   /** Starts the server in the directory of its server.properties. */
-  public ServerProcess start(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
+  public TestServer start(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
     ApacheRelease apache = apacheRelease();
     return apache == null
-        ? CastellanProcessLauncher.kraft(properties, ready, jvmOptions)
+        ? CastellanLauncher.kraft(properties, ready, jvmOptions)
         : ApacheServerLauncher.kafka(apache, properties, ready, jvmOptions);
   }
 
@@ -71,9 +71,7 @@ public enum KafkaServer {
    * Returns null for Castellan, unless {@code castellan.subject=stock} puts Apache in its place.
    */
   private @Nullable ApacheRelease apacheRelease() {
-    return release == null && CastellanProcessLauncher.USE_APACHE
-        ? ApacheRelease.KAFKA_4_4_0
-        : release;
+    return release == null && CastellanLauncher.USE_APACHE ? ApacheRelease.KAFKA_4_4_0 : release;
   }
 
   private void requireSuccess(CliToolResult run) {

@@ -39,7 +39,7 @@ final class KraftNodeLauncher implements NodeLauncher {
   }
 
   @Override
-  public ServerProcess start(KafkaServer server, KafkaNode node, List<String> jvmOptions) {
+  public TestServer start(KafkaServer server, KafkaNode node, List<String> jvmOptions) {
     ReadinessProbe ready =
         node.isBroker()
             ? ReadinessProbe.kafka(node.port)

@@ -26,7 +26,7 @@ final class KraftStandIn {
    *
    * @param lines further lines, of which it ignores those that are meant for ZooKeeper
    */
-  static ServerProcess controller(
+  static TestServer controller(
       Path directory, int port, List<String> lines, List<String> jvmOptions) {
     Map<String, String> config = new LinkedHashMap<>();
     config.put("broker.id", CONTROLLER_ID);
@@ -46,7 +46,7 @@ final class KraftStandIn {
   }
 
   /** Starts a broker from the server.properties of ZooKeeper mode, which it rewrites. */
-  static ServerProcess broker(Path properties, int port, List<String> jvmOptions) {
+  static TestServer broker(Path properties, int port, List<String> jvmOptions) {
     return start(
         KafkaServer.CASTELLAN,
         "broker",
@@ -57,7 +57,7 @@ final class KraftStandIn {
   }
 
   /** Starts a node in place of both a broker and its ZooKeeper server. */
-  static ServerProcess combined(
+  static TestServer combined(
       KafkaServer server, Path properties, int port, List<String> jvmOptions) {
     return start(
         server,
@@ -68,7 +68,7 @@ final class KraftStandIn {
         jvmOptions);
   }
 
-  private static ServerProcess start(
+  private static TestServer start(
       KafkaServer server,
       String roles,
       Map<String, String> config,

@@ -104,8 +104,7 @@ final class LocalMavenRepository {
       Files.writeString(options.resolve("jvm.config"), "-Xmx512m");
       // The build's timeouts and retries.
       Files.copy(
-          CastellanProcessLauncher.home().resolve(".mvn/maven.config"),
-          options.resolve("maven.config"));
+          CastellanLauncher.home().resolve(".mvn/maven.config"), options.resolve("maven.config"));
       List<String> command = new ArrayList<>(List.of(maven(), "-B", "-f", pom.toString()));
       command.add("-Dmaven.repo.local=" + root);
       Path settings = Path.of(systemProperty("castellan.maven.settings", ""));

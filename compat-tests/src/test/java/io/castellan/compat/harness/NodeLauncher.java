@@ -7,5 +7,5 @@ import java.util.List;
  */
 sealed interface NodeLauncher permits KraftNodeLauncher, ZkNodeLauncher {
   /** Returns when the node is ready. Several nodes may be starting at once. */
-  ServerProcess start(KafkaServer server, KafkaNode node, List<String> jvmOptions);
+  TestServer start(KafkaServer server, KafkaNode node, List<String> jvmOptions);
 }

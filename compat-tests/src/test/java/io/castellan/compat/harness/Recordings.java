@@ -49,7 +49,7 @@ public final class Recordings {
       // The launchers then start other releases than those that were recorded.
       return original.call();
     }
-    Path directory = CastellanProcessLauncher.home().resolve("compat-tests/src/test/recordings");
+    Path directory = CastellanLauncher.home().resolve("compat-tests/src/test/recordings");
     return text(mode(), directory.resolve(name + ".txt"), original);
   }
 

@@ -90,7 +90,7 @@ public enum ReleasedCastellanBuild {
 
   /** Returns the path of one of the release's committed fixtures. */
   public Path fixture(String name) {
-    return CastellanProcessLauncher.home()
+    return CastellanLauncher.home()
         .resolve("compat-tests/src/test/releases/" + version + "/" + name);
   }
 
@@ -119,19 +119,19 @@ public enum ReleasedCastellanBuild {
   }
 
   /** Starts this released version with the given options of {@code castellan run}. */
-  public ServerProcess start(Path directory, ReadinessProbe ready, List<String> options) {
+  public TestServer start(Path directory, ReadinessProbe ready, List<String> options) {
     return start(classPath(), directory, ready, options);
   }
 
   /** Starts {@code castellan run} or {@code rabbitmq-server} on some version's classes. */
-  public static ServerProcess launch(
+  public static TestServer launch(
       List<Path> classes,
       Path directory,
       Map<String, String> environment,
       ReadinessProbe ready,
       List<String> arguments) {
-    List<String> command = command(classes, CastellanProcessLauncher.MAIN_CLASS, arguments);
-    return ServerProcess.start(
+    List<String> command = command(classes, CastellanLauncher.MAIN_CLASS, arguments);
+    return TestServer.start(
             "castellan", command, directory, environment, ready, Duration.ofSeconds(60))
         .withLogErrorCheck(
             classes.equals(currentClasses())
@@ -140,10 +140,10 @@ public enum ReleasedCastellanBuild {
   }
 
   /** Starts one of this release's tools, such as {@code backup}, and does not wait for it. */
-  public ServerProcess startTool(Path directory, String... arguments) {
+  public TestServer startTool(Path directory, String... arguments) {
     List<String> command =
         command(classPath(), "io.castellan.server.main.KafkaTools", List.of(arguments));
-    return ServerProcess.start(
+    return TestServer.start(
         arguments[0], command, directory, Map.of(), () -> true, Duration.ofSeconds(60));
   }
 
@@ -151,10 +151,10 @@ public enum ReleasedCastellanBuild {
     // In the usual order, the current version shares the other tests' class archives.
     String classPath =
         classes.equals(currentClasses())
-            ? CastellanProcessLauncher.classPath()
+            ? CastellanLauncher.classPath()
             : join(classes) + File.pathSeparator + join(libraries());
     return JavaCommandBuilder.command(
-        CastellanProcessLauncher.flags(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS),
+        CastellanLauncher.flags(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS),
         classPath,
         main,
         arguments);
@@ -170,12 +170,12 @@ public enum ReleasedCastellanBuild {
   }
 
   /** Starts the version under test in the same way. */
-  public static ServerProcess startCurrent(
+  public static TestServer startCurrent(
       Path directory, ReadinessProbe ready, List<String> options) {
     return start(currentClasses(), directory, ready, options);
   }
 
-  private static ServerProcess start(
+  private static TestServer start(
       List<Path> classes, Path directory, ReadinessProbe ready, List<String> options) {
     List<String> arguments = Stream.concat(Stream.of("run"), options.stream()).toList();
     return launch(classes, directory, Map.of(), ready, arguments);
@@ -198,8 +198,7 @@ public enum ReleasedCastellanBuild {
     Path classes = directory.resolve("classes");
     List<Path> classPath = new ArrayList<>(currentClasses());
     classPath.addAll(compileLibraries());
-    javac(
-        directory, CastellanProcessLauncher.home().resolve("testkit/src/main"), classPath, classes);
+    javac(directory, CastellanLauncher.home().resolve("testkit/src/main"), classPath, classes);
     return classes;
   }
 
@@ -217,7 +216,7 @@ public enum ReleasedCastellanBuild {
   }
 
   private static Stream<Path> serverClassPath() {
-    return Stream.of(CastellanProcessLauncher.classPath().split(File.pathSeparator)).map(Path::of);
+    return Stream.of(CastellanLauncher.classPath().split(File.pathSeparator)).map(Path::of);
   }
 
   private static boolean isBuiltHere(Path entry) {
@@ -231,7 +230,7 @@ public enum ReleasedCastellanBuild {
     export.add(commit);
     export.addAll(List.of(":(glob)**/src/main/**", ":(exclude)compat-tests", ":(exclude)desugar"));
     export.add(":(exclude)server/modules/testing");
-    boolean exported = run(CastellanProcessLauncher.home(), log, export) == 0;
+    boolean exported = run(CastellanLauncher.home(), log, export) == 0;
     assumeTrue(exported || System.getenv("CI") != null, "commit " + commit + " is not available");
     if (!exported) {
       throw new IllegalStateException(

@@ -45,7 +45,7 @@ public final class SeaweedServer implements AutoCloseable {
 
   private final Map<String, Integer> ports = new TreeMap<>();
   private final int port = allocate("s3");
-  private final ServerProcess process;
+  private final TestServer process;
 
   private SeaweedServer(Path directory) throws IOException {
     Path data = Files.createDirectories(directory.resolve("data"));
@@ -74,7 +74,7 @@ public final class SeaweedServer implements AutoCloseable {
       command.add("-" + part + ".port.grpc=" + allocate(part + "-grpc"));
     }
     process =
-        ServerProcess.start(
+        TestServer.start(
             "seaweedfs", command, directory, Map.of(), this::acceptsWrites, Duration.ofSeconds(90));
   }
 
@@ -111,7 +111,7 @@ public final class SeaweedServer implements AutoCloseable {
     return port;
   }
 
-  public ServerProcess process() {
+  public TestServer process() {
     return process;
   }
 

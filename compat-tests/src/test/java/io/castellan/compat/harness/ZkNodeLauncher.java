@@ -36,27 +36,26 @@ public final class ZkNodeLauncher implements NodeLauncher {
    * would exit, so this method waits for it.
    */
   @Override
-  public ServerProcess start(KafkaServer server, KafkaNode node, List<String> jvmOptions) {
+  public TestServer start(KafkaServer server, KafkaNode node, List<String> jvmOptions) {
     ApacheRelease apache = server.release();
     if (apache != null && node.isController()) {
       throw new IllegalArgumentException(server + " cannot run the ZooKeeper of node " + node.id);
     }
     Path directory = node.directory();
     if (!node.isBroker()) {
-      return CastellanProcessLauncher.zooKeeper(
-          directory, node.controllerPort, node.config, jvmOptions);
+      return CastellanLauncher.zooKeeper(directory, node.controllerPort, node.config, jvmOptions);
     }
     List<String> lines = new ArrayList<>(LIGHTWEIGHT_CONFIG);
     lines.addAll(config);
     lines.add("broker.id=" + node.id);
     lines.addAll(node.config);
     if (node.isController()) {
-      return CastellanProcessLauncher.combined(
+      return CastellanLauncher.combined(
           directory, node.controllerPort, node.port, lines, jvmOptions);
     }
     String zooKeeper = connect.get();
     if (apache == null) {
-      return CastellanProcessLauncher.kafka(directory, node.port, zooKeeper, lines, jvmOptions);
+      return CastellanLauncher.kafka(directory, node.port, zooKeeper, lines, jvmOptions);
     }
     awaitUnregistered(
         Integer.parseInt(zooKeeper.substring(zooKeeper.lastIndexOf(':') + 1)), node.id);

@@ -5,9 +5,9 @@
  *
  * <p>An Apache release is a list of jars ({@link io.castellan.compat.harness.ApacheRelease}) with a
  * class path separate from Castellan's. Each server is a {@link
- * io.castellan.compat.harness.ServerProcess} on a free port of 127.0.0.1. The harness sends it
- * Kafka or ZooKeeper requests until it is ready. Castellan is started like any other server, from
- * config files and a command line ({@link io.castellan.compat.harness.CastellanProcessLauncher}).
+ * io.castellan.compat.harness.TestServer} on a free port of 127.0.0.1. The harness sends it Kafka
+ * or ZooKeeper requests until it is ready. Castellan is started like any other server, from config
+ * files and a command line ({@link io.castellan.compat.harness.CastellanLauncher}).
  *
  * <p>Starting a JVM for every tool run would be slow, so one JVM per release ({@link
  * io.castellan.compat.harness.ApacheCliToolWorker}) runs the tools one after another. Each run has

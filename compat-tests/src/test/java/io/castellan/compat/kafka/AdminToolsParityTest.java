@@ -4,7 +4,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.FullMatrix;
@@ -27,23 +27,22 @@ import org.junit.jupiter.params.provider.EnumSource;
 @RealProcesses("log levels")
 class AdminToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("admin");
-  private static final List<SingleBrokerClusterProcesses> PAIRS = new ArrayList<>();
+  private static final List<SingleBroker> PAIRS = new ArrayList<>();
 
   @BeforeAll
   static void startBoth() {
     PAIRS.add(
-        SingleBrokerClusterProcesses.apache(
-            ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), List.of()));
+        SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), List.of()));
     // In KRaft mode, the keys that are described follow metadata.version.
     PAIRS.add(
-        SingleBrokerClusterProcesses.castellan(
+        SingleBroker.castellan(
             WORKSPACE.directory("castellan"),
             MetadataMode.isKraft() ? List.of("metadata.version=3.9") : List.of()));
   }
 
   @AfterAll
   static void stopBoth() {
-    PAIRS.forEach(SingleBrokerClusterProcesses::close);
+    PAIRS.forEach(SingleBroker::close);
     WORKSPACE.close();
   }
 

@@ -10,7 +10,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.EveryBroker;
@@ -115,7 +115,7 @@ class ApacheBrokersOnCastellanZkTest {
     int paused = znodes.controller();
     int other = 1 - paused;
     String session = znodes.session(paused);
-    ServerProcess broker = cluster.process(paused);
+    TestServer broker = cluster.process(paused);
     long startNanos = System.nanoTime();
     broker.pause();
     try {

@@ -11,7 +11,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,9 +38,8 @@ class BrokerCrashDurabilityTest {
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2).withSharedClassLoader()) {
       for (int round = 0; round < ROUNDS; round++) {
         // Use small segments so that some kills happen near a segment roll.
-        try (SingleBrokerClusterProcesses servers =
-            SingleBrokerClusterProcesses.castellan(
-                directory, List.of("log.segment.bytes=300000"))) {
+        try (SingleBroker servers =
+            SingleBroker.castellan(directory, List.of("log.segment.bytes=300000"))) {
           assertTrue(
               servers.startTime().compareTo(MAX_RESTART_TIME) < 0,
               () -> "restart took " + servers.startTime());
@@ -70,8 +69,7 @@ class BrokerCrashDurabilityTest {
         // kills the broker during a different step.
         int killAt = 52 + 7 * round;
         List<String> acknowledged;
-        try (SingleBrokerClusterProcesses servers =
-            SingleBrokerClusterProcesses.castellan(directory, brokerConfig)) {
+        try (SingleBroker servers = SingleBroker.castellan(directory, brokerConfig)) {
           acknowledged =
               untilKilled(client, TopicRecreationCrashClient.class, servers, killAt, round);
         }
@@ -90,7 +88,7 @@ class BrokerCrashDurabilityTest {
   }
 
   private static List<String> loadUntilKilled(
-      ApacheCliToolRunner client, SingleBrokerClusterProcesses servers, int round) {
+      ApacheCliToolRunner client, SingleBroker servers, int round) {
     if (round == 0) {
       KafkaTestSetupClient.createTopic(servers.bootstrap(), new NewTopic(TOPIC, 3, (short) 1));
     }
@@ -104,7 +102,7 @@ class BrokerCrashDurabilityTest {
   private static List<String> untilKilled(
       ApacheCliToolRunner client,
       Class<?> program,
-      SingleBrokerClusterProcesses servers,
+      SingleBroker servers,
       int killAfter,
       int round) {
     CliToolResult run =
@@ -128,8 +126,7 @@ class BrokerCrashDurabilityTest {
    * partition offset value}.
    */
   private static Set<String> stored(ApacheCliToolRunner client, Path directory, String prefix) {
-    try (SingleBrokerClusterProcesses servers =
-        SingleBrokerClusterProcesses.castellan(directory, List.of())) {
+    try (SingleBroker servers = SingleBroker.castellan(directory, List.of())) {
       CliToolResult run =
           client.run(
               PrefixFilteredRecordPrinter.class.getName(),

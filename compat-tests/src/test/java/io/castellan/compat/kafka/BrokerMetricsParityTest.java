@@ -7,7 +7,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
@@ -64,12 +64,10 @@ class BrokerMetricsParityTest {
   @FullMatrix
   @RealProcesses("MBeans")
   void countersEqualApacheKafkasAfterTheSameWorkload(@TempDir Path dir) throws Exception {
-    try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.apache(
-                ApacheRelease.KAFKA_3_9_2, dir.resolve("apache"), BROKER_CONFIG);
-        SingleBrokerClusterProcesses castellan =
-            SingleBrokerClusterProcesses.castellan(
-                Files.createDirectory(dir.resolve("castellan")), BROKER_CONFIG);
+    try (SingleBroker apache =
+            SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, dir.resolve("apache"), BROKER_CONFIG);
+        SingleBroker castellan =
+            SingleBroker.castellan(Files.createDirectory(dir.resolve("castellan")), BROKER_CONFIG);
         JmxClient apacheMBeans = JmxClient.attach(apache.kafka().pid(), "kafka.*:*");
         JmxClient castellanMBeans = JmxClient.attach(castellan.kafka().pid(), "kafka.*:*")) {
       runWorkload(apache.bootstrap());

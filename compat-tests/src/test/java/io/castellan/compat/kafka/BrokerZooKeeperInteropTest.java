@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -39,8 +39,8 @@ class BrokerZooKeeperInteropTest {
 
   @Test
   void apacheBrokerRunsOnCastellanZooKeeper(@TempDir Path directory) throws Exception {
-    try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, zooKeeperPort);
-        ServerProcess broker =
+    try (TestServer zooKeeper = CastellanLauncher.zooKeeper(directory, zooKeeperPort);
+        TestServer broker =
             ApacheServerLauncher.kafka(ApacheRelease.KAFKA_3_4_1, directory, kafkaPort, connect)) {
       roundTrip();
       broker.stop();
@@ -50,10 +50,10 @@ class BrokerZooKeeperInteropTest {
 
   @Test
   void castellanBrokerRunsOnApacheZooKeeper(@TempDir Path directory) throws Exception {
-    try (ServerProcess zooKeeper =
+    try (TestServer zooKeeper =
             ApacheServerLauncher.zooKeeper(
                 ApacheRelease.ZOOKEEPER_3_6_3, directory, zooKeeperPort);
-        ServerProcess broker = CastellanProcessLauncher.kafka(directory, kafkaPort, connect)) {
+        TestServer broker = CastellanLauncher.kafka(directory, kafkaPort, connect)) {
       roundTrip();
       broker.stop();
       zooKeeper.stop();

@@ -11,7 +11,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.TestTopics;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
@@ -134,7 +134,7 @@ class CastellanControllingApacheBrokersTest {
     cluster.topics().awaitDescribed(1, "goes", "Leader: 1 Replicas: 1,0 Isr: 1,0");
     cluster.stop(2);
     cluster.topics().awaitDescribed(0, "stays", "Leader: 1 Replicas: 1,2 Isr: 1");
-    ServerProcess leaving = cluster.process(1);
+    TestServer leaving = cluster.process(1);
     CompletableFuture<Duration> stopping = CompletableFuture.supplyAsync(() -> cluster.stop(1));
     cluster.topics().awaitDescribed(0, "goes", "Leader: 0 Replicas: 1,0 Isr: 0");
     cluster.topics().awaitDescribed(1, "goes", "Leader: 0");

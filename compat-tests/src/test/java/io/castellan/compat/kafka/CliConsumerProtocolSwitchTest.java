@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,8 +25,7 @@ class CliConsumerProtocolSwitchTest {
 
   @Test
   void classicAndConsumerProtocolsResumeFromEachOthersOffsets(@TempDir Path directory) {
-    try (SingleBrokerClusterProcesses castellan =
-            SingleBrokerClusterProcesses.castellan(directory, List.of());
+    try (SingleBroker castellan = SingleBroker.castellan(directory, List.of());
         KafkaTestSetupClient old = new KafkaTestSetupClient(ApacheRelease.KAFKA_2_7_2);
         KafkaTestSetupClient modern = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
       String bootstrap = castellan.bootstrap();

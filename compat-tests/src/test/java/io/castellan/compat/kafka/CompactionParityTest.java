@@ -12,7 +12,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
@@ -66,8 +66,8 @@ class CompactionParityTest {
   void compactionResultMatchesApacheKafka(@TempDir Path root) throws Exception {
     String seed = Long.toString(System.nanoTime());
     Path original = Files.createDirectory(root.resolve("original"));
-    try (SingleBrokerClusterProcesses apache =
-        SingleBrokerClusterProcesses.apache(
+    try (SingleBroker apache =
+        SingleBroker.apache(
             original, List.of("log.cleaner.enable=false", TRANSACTION_PARTITIONS))) {
       run(apache, seed);
     }
@@ -77,10 +77,9 @@ class CompactionParityTest {
     // Releases before 3.9.1 drop the last batch of a pass if it has no records left.
     List<List<String>> expected =
         compactTwice(
-            (path, lines) ->
-                SingleBrokerClusterProcesses.apache(ApacheRelease.KAFKA_3_9_2, path, lines),
+            (path, lines) -> SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, path, lines),
             apacheDir);
-    List<List<String>> actual = compactTwice(SingleBrokerClusterProcesses::castellan, castellanDir);
+    List<List<String>> actual = compactTwice(SingleBroker::castellan, castellanDir);
     assertIterableEquals(expected.get(0), actual.get(0), "first pass, seed " + seed);
     assertIterableEquals(expected.get(1), actual.get(1), "second pass, seed " + seed);
     assertTrue(actual.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
@@ -116,16 +115,16 @@ class CompactionParityTest {
   @FullMatrix
   void compactionOfOldMessageFormatMatchesApacheKafka(String format, @TempDir Path root)
       throws Exception {
-    BiFunction<Path, List<String>, SingleBrokerClusterProcesses> oldFormatBroker =
+    BiFunction<Path, List<String>, SingleBroker> oldFormatBroker =
         (path, lines) -> {
           List<String> all = new ArrayList<>(lines);
           all.add("log.message.format.version=" + format);
-          return SingleBrokerClusterProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, all);
+          return SingleBroker.apache(ApacheRelease.KAFKA_2_7_2, path, all);
         };
     List<String> uncleaned = new ArrayList<>(COMPACTION_CONFIG);
     uncleaned.add("log.cleaner.enable=false");
     Path original = Files.createDirectory(root.resolve("original"));
-    try (SingleBrokerClusterProcesses apache = oldFormatBroker.apply(original, uncleaned);
+    try (SingleBroker apache = oldFormatBroker.apply(original, uncleaned);
         ApacheCliToolRunner oldClient =
             ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_10_2_2)) {
       for (int i = 0; i < 8; i++) {
@@ -137,7 +136,7 @@ class CompactionParityTest {
     Path apacheDir = copy(original, root.resolve("apache"));
     Path castellanDir = copy(original, root.resolve("castellan"));
     List<String> expected = compactAndRead(oldFormatBroker, apacheDir);
-    assertEquals(expected, compactAndRead(SingleBrokerClusterProcesses::castellan, castellanDir));
+    assertEquals(expected, compactAndRead(SingleBroker::castellan, castellanDir));
     assertTrue(recordCount(expected) < recordCount(before), "overwritten records were removed");
     assertEquals(
         expected,
@@ -145,8 +144,7 @@ class CompactionParityTest {
         "after Apache Kafka reopened the directory");
   }
 
-  private static void write(
-      ApacheCliToolRunner client, SingleBrokerClusterProcesses servers, String codec) {
+  private static void write(ApacheCliToolRunner client, SingleBroker servers, String codec) {
     CliToolResult run =
         client.run(
             SampleRecordProducer.class.getName(),
@@ -165,10 +163,9 @@ class CompactionParityTest {
    * consumer reads from the log.
    */
   private static List<String> compactAndRead(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start, Path directory)
-      throws IOException {
+      BiFunction<Path, List<String>, SingleBroker> start, Path directory) throws IOException {
     Path partition = partition(directory);
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, COMPACTION_CONFIG)) {
+    try (SingleBroker servers = start.apply(directory, COMPACTION_CONFIG)) {
       awaitCompaction(partition);
       List<String> remaining = dump(partition);
       long count = recordCount(remaining);
@@ -189,11 +186,10 @@ class CompactionParityTest {
    * every batch's delete horizon has expired.
    */
   private static List<List<String>> compactTwice(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start, Path directory)
-      throws Exception {
+      BiFunction<Path, List<String>, SingleBroker> start, Path directory) throws Exception {
     List<List<String>> remaining = new ArrayList<>();
     Path partition = partition(directory);
-    try (SingleBrokerClusterProcesses servers =
+    try (SingleBroker servers =
         start.apply(directory, List.of("log.cleaner.backoff.ms=100", TRANSACTION_PARTITIONS))) {
       awaitCompaction(partition);
       remaining.add(dump(partition));
@@ -204,7 +200,7 @@ class CompactionParityTest {
     return remaining;
   }
 
-  private static void run(SingleBrokerClusterProcesses servers, String command) throws Exception {
+  private static void run(SingleBroker servers, String command) throws Exception {
     CompactedTopicTestDataWriter.main(new String[] {servers.bootstrap(), TOPIC, command});
   }
 

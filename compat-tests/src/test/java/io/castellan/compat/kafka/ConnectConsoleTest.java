@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
@@ -40,8 +40,7 @@ class ConnectConsoleTest {
         List.of(
             "castellan.console.listener=127.0.0.1:" + consolePort,
             "castellan.console.connect.url=http://127.0.0.1:" + workerPort);
-    try (ServerProcess node =
-            CastellanProcessLauncher.combinedUnder(List.of(), directory, kafkaPort, lines);
+    try (TestServer node = CastellanLauncher.combinedUnder(List.of(), directory, kafkaPort, lines);
         var workers =
             new KafkaConnectTestCluster(
                 ApacheRelease.CONNECT_4_3_1, "127.0.0.1:" + kafkaPort, directory)) {

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.client.TransactionalTopicCopier;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.libraries.ExternalProgramRunner;
 import io.castellan.testing.ThirdParty;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ interface ConsumeTransformProduceLauncher {
    * @param arguments the arguments of {@link TransactionalTopicCopier}
    * @param directory the client's working and log directory
    */
-  ServerProcess start(List<String> arguments, Path directory);
+  TestServer start(List<String> arguments, Path directory);
 
   /** Returns a launcher for Apache Kafka's Java client. */
   static ConsumeTransformProduceLauncher of(ApacheRelease release) {
@@ -45,7 +45,7 @@ interface ConsumeTransformProduceLauncher {
     return (arguments, directory) -> {
       List<String> command = new ArrayList<>(List.of(python, script));
       command.addAll(arguments);
-      return ServerProcess.start(
+      return TestServer.start(
           "librdkafka", command, directory, Map.of(), () -> true, Duration.ofSeconds(60));
     };
   }

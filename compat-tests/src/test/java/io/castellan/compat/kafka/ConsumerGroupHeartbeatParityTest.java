@@ -4,7 +4,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.kafka.RecordingConsumerGroupHeartbeatClient.Member;
 import io.castellan.kafka.protocol.ApiKey;
@@ -38,18 +38,18 @@ class ConsumerGroupHeartbeatParityTest {
   @FullMatrix
   void responsesMatchApacheKafka44() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("heartbeats");
-        SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.kraft(
+        SingleBroker apache =
+            SingleBroker.kraft(
                 ApacheRelease.KAFKA_4_4_0,
                 workspace.directory("apache"),
                 JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
-        SingleBrokerClusterProcesses castellan =
-            SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), List.of())) {
+        SingleBroker castellan =
+            SingleBroker.castellan(workspace.directory("castellan"), List.of())) {
       CliTranscriptAssertions.assertEqual("? ", runScenarios(apache), runScenarios(castellan));
     }
   }
 
-  private static String runScenarios(SingleBrokerClusterProcesses servers) throws IOException {
+  private static String runScenarios(SingleBroker servers) throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       Uuid topic = createTopic(connection, "t", 4);
       Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(connection));

@@ -2,11 +2,11 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
@@ -42,8 +42,8 @@ class CrashDuringLogMaintenanceTest {
 
   @TempDir Path directory;
 
-  private ServerProcess start(String... lines) {
-    return CastellanProcessLauncher.combined(
+  private TestServer start(String... lines) {
+    return CastellanLauncher.combined(
         directory,
         zooKeeperPort,
         kafkaPort,
@@ -61,7 +61,7 @@ class CrashDuringLogMaintenanceTest {
       "log.cleaner.backoff.ms=1", "log.cleaner.min.cleanable.ratio=0"
     };
     Path log = directory.resolve("kafka/logs/" + TOPIC + "-0");
-    ServerProcess server = start(aggressiveCleanerConfig);
+    TestServer server = start(aggressiveCleanerConfig);
     try {
       createTopic(Map.of("cleanup.policy", "compact", "segment.bytes", "50000"));
       try (AckedRecordDurabilityVerifier producers =
@@ -91,7 +91,7 @@ class CrashDuringLogMaintenanceTest {
     Path a = Files.createDirectory(directory.resolve("a"));
     Path b = Files.createDirectory(directory.resolve("b"));
     String dirs = "log.dirs=" + a + "," + b;
-    ServerProcess server = start(dirs);
+    TestServer server = start(dirs);
     try {
       createTopic(Map.of("segment.bytes", "1000000"));
       try (AckedRecordDurabilityVerifier producers =
@@ -150,7 +150,7 @@ class CrashDuringLogMaintenanceTest {
 
   /** Kills the server as soon as a new file with the given suffix appears. */
   private static void killWhenFileAppears(
-      String suffix, Path directory, Set<String> before, ServerProcess server) {
+      String suffix, Path directory, Set<String> before, TestServer server) {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (names(directory).stream()
         .noneMatch(name -> name.endsWith(suffix) && !before.contains(name))) {

@@ -9,8 +9,8 @@ import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.json.JsonMappers;
@@ -124,7 +124,7 @@ class DisasterRecoveryTest {
   }
 
   private void startNode(Closer running) {
-    ServerProcess node =
+    TestServer node =
         KafkaServer.CASTELLAN.start(
             root.resolve("prod/node-1/server.properties"),
             () -> {

@@ -4,12 +4,12 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -47,7 +47,7 @@ class DynamicListenersParityTest {
 
   /** Starts a broker, or restarts it on the same directory. */
   private interface BrokerStarter {
-    ServerProcess start(Path directory, int port, String connect);
+    TestServer start(Path directory, int port, String connect);
   }
 
   @AfterAll
@@ -60,8 +60,8 @@ class DynamicListenersParityTest {
   // running
   @SuppressWarnings("try")
   void dynamicListenerChangesMatchApacheKafka() {
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort);
+    try (TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort);
         ApacheCliToolRunner tools = new ApacheCliToolRunner(RELEASE)) {
       String apache =
           runScenario(
@@ -80,7 +80,7 @@ class DynamicListenersParityTest {
               tools,
               "castellan",
               (directory, port, connect) ->
-                  CastellanProcessLauncher.kafka(
+                  CastellanLauncher.kafka(
                       directory,
                       port,
                       connect,
@@ -104,7 +104,7 @@ class DynamicListenersParityTest {
         new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + port, connect);
     KafkaCliTranscriptRecorder externalRecorder =
         new KafkaCliTranscriptRecorder(tools, "127.0.0.1:" + addedPort, connect);
-    try (ServerProcess broker = starter.start(directory, port, connect)) {
+    try (TestServer broker = starter.start(directory, port, connect)) {
       recorder.run(ApacheCliTool.TOPICS, "--create --topic t --partitions 1");
       try (AckedRecordDurabilityVerifier producers =
           new AckedRecordDurabilityVerifier("127.0.0.1:" + port, "t", 1)) {
@@ -117,7 +117,7 @@ class DynamicListenersParityTest {
         describe(recorder);
         producers.awaitMore(100);
         broker.stop();
-        try (ServerProcess restarted = starter.start(directory, port, connect)) {
+        try (TestServer restarted = starter.start(directory, port, connect)) {
           externalRecorder.await(ApacheCliTool.TOPICS, "--describe --topic t", "Leader: 0");
           describe(externalRecorder);
           recorder.run(

@@ -6,13 +6,13 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -63,13 +63,13 @@ class EncryptedConfigCompatTest {
             "ssl.allow.dn.changes=true",
             KEYSTORE_PREFIX + "location=" + first.keys());
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(RELEASE);
-        ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort)) {
+        TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(WORKSPACE.directory("zookeeper"), zooKeeperPort)) {
       String password = KEYSTORE_PREFIX + "password=" + SelfSignedKeyStore.PASSWORD;
       alter(tools, "--zookeeper " + connect, password + ",password.encoder.secret=of-the-cluster");
 
-      try (ServerProcess castellan =
-          CastellanProcessLauncher.kafka(
+      try (TestServer castellan =
+          CastellanLauncher.kafka(
               brokerDirectory, plainPort, connect, lines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         awaitCertificate(first, "Castellan to use the password written by Apache's tool");
         alter(
@@ -78,7 +78,7 @@ class EncryptedConfigCompatTest {
             KEYSTORE_PREFIX + "location=" + second.keys() + "," + password);
         awaitCertificate(second, "the running broker to use the new key store");
       }
-      try (ServerProcess apache =
+      try (TestServer apache =
           ApacheServerLauncher.kafka(
               RELEASE,
               brokerDirectory,

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.RealTimers;
@@ -130,12 +130,12 @@ class ExactlyOnceCrashTest {
   void transactionalClientCopiesTopicExactlyOnceDespiteClientAndBrokerCrashes(Client client)
       throws Exception {
     ConsumeTransformProduceLauncher launcher = client.launcher();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(
+    try (TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
         KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
       Files.createDirectory(directory.resolve("kafka"));
-      ServerProcess broker = startBroker();
+      TestServer broker = startBroker();
       try {
         if (client.transactionV2()) {
           testClient.run(
@@ -191,13 +191,13 @@ class ExactlyOnceCrashTest {
     return Integer.parseInt(table.get(1).get(table.get(0).indexOf("ProducerEpoch")));
   }
 
-  private ServerProcess killAndRestart(ServerProcess broker) {
+  private TestServer killAndRestart(TestServer broker) {
     broker.kill();
     return startBroker();
   }
 
-  private ServerProcess startBroker() {
-    return CastellanProcessLauncher.kafka(
+  private TestServer startBroker() {
+    return CastellanLauncher.kafka(
         directory.resolve("kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
    * One client process and the journal file in which it records its progress. Normally only one
    * client runs at a time.
    */
-  private record Client(ServerProcess process, Path journal) {
+  private record Client(TestServer process, Path journal) {
     /** Returns how many lines in the test client's progress file start with the given text. */
     long count(String prefix) {
       return lines().stream().filter(line -> line.startsWith(prefix)).count();
@@ -145,7 +145,7 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
   }
 
   private void awaitClient(String description, Await.Condition condition) {
-    ServerProcess process = last().process();
+    TestServer process = last().process();
     Await.until(description, TIMEOUT, () -> !process.isAlive() || condition.holds());
     assertTrue(process.isAlive(), () -> "the client exited early: " + process.output());
   }
@@ -183,7 +183,7 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
    * source record exactly once.
    */
   void awaitCompletionAndVerify() {
-    ServerProcess last = last().process();
+    TestServer last = last().process();
     Await.until("all records copied", TIMEOUT, () -> !last.isAlive());
     assertEquals(0, last.awaitExit(), last::output);
     // The coordinator responds to a commit before it has written the markers.

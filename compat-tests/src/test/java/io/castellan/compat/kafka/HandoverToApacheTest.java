@@ -6,7 +6,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.EveryBroker;
@@ -75,7 +75,7 @@ class HandoverToApacheTest {
     }
   }
 
-  private static void assertHandsOverAndReturns(ServerProcess castellan, int apachePort)
+  private static void assertHandsOverAndReturns(TestServer castellan, int apachePort)
       throws Exception {
     castellan.expectLogError(EXPECTED_ERRORS);
     EveryBroker apache = EveryBroker.of(List.of(apachePort));
@@ -111,7 +111,7 @@ class HandoverToApacheTest {
     }
   }
 
-  private static void limitOpenFiles(ServerProcess server, int count) throws InterruptedException {
+  private static void limitOpenFiles(TestServer server, int count) throws InterruptedException {
     try {
       Process limit =
           new ProcessBuilder(

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -48,16 +48,15 @@ class HangingTransactionToolTest {
     try (TempServerDirectories workspace = new TempServerDirectories("hanging");
         KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       if (CompatibilityMatrix.isFull()) {
-        try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.apache(
+        try (SingleBroker apache =
+            SingleBroker.apache(
                 ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), VERIFICATION_DISABLED)) {
           createHangingTransaction(apache, testClient);
           assertEquals(EXPECTED_TRANSCRIPT, findAndAbort(apache, testClient), "on Apache Kafka");
         }
       }
-      try (SingleBrokerClusterProcesses castellan =
-          SingleBrokerClusterProcesses.castellan(
-              workspace.directory("castellan"), VERIFICATION_DISABLED)) {
+      try (SingleBroker castellan =
+          SingleBroker.castellan(workspace.directory("castellan"), VERIFICATION_DISABLED)) {
         createHangingTransaction(castellan, testClient);
         Await.until(
             "the broker to log the hanging transaction",
@@ -79,7 +78,7 @@ class HangingTransactionToolTest {
    * with three-hour-old timestamps for a transaction that the coordinator never started.
    */
   private static void createHangingTransaction(
-      SingleBrokerClusterProcesses servers, KafkaTestSetupClient testClient) throws IOException {
+      SingleBroker servers, KafkaTestSetupClient testClient) throws IOException {
     testClient.createTopic(servers.bootstrap(), TOPIC, 1);
     testClient.write(servers.bootstrap(), TOPIC, 2);
     long threeHoursAgoMs = System.currentTimeMillis() - Duration.ofHours(3).toMillis();
@@ -92,8 +91,7 @@ class HangingTransactionToolTest {
     }
   }
 
-  private static List<String> findAndAbort(
-      SingleBrokerClusterProcesses servers, KafkaTestSetupClient testClient) {
+  private static List<String> findAndAbort(SingleBroker servers, KafkaTestSetupClient testClient) {
     List<String> transcript = new ArrayList<>(findHanging(servers, testClient));
     String aborted =
         testClient.run(
@@ -107,8 +105,7 @@ class HangingTransactionToolTest {
     return transcript;
   }
 
-  private static List<String> findHanging(
-      SingleBrokerClusterProcesses servers, KafkaTestSetupClient testClient) {
+  private static List<String> findHanging(SingleBroker servers, KafkaTestSetupClient testClient) {
     return testClient
         .run(ApacheCliTool.TRANSACTIONS, servers.bootstrap(), "find-hanging --broker-id 0")
         .lines()

@@ -9,12 +9,12 @@ import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.amqp.Product;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.server.storagetool.StorageTool;
 import io.castellan.testing.Await;
@@ -94,7 +94,7 @@ class HarmlessOperationsTest {
   private abstract class Servers implements HarmlessOperation.Subject, AutoCloseable {
     final boolean original;
     final Path directory;
-    final Deque<ServerProcess> processes = new ArrayDeque<>();
+    final Deque<TestServer> processes = new ArrayDeque<>();
     final int port = FreePorts.free();
     final int metadataPort = FreePorts.free();
     long written;
@@ -173,8 +173,8 @@ class HarmlessOperationsTest {
         processes.push(
             ApacheServerLauncher.kafka(ApacheRelease.KAFKA_3_9_2, broker, port, connect));
       } else {
-        processes.push(CastellanProcessLauncher.zooKeeper(metadata, metadataPort));
-        processes.push(CastellanProcessLauncher.kafka(broker, port, connect));
+        processes.push(CastellanLauncher.zooKeeper(metadata, metadataPort));
+        processes.push(CastellanLauncher.kafka(broker, port, connect));
       }
     }
   }

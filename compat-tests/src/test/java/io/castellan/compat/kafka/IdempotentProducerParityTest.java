@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
@@ -95,19 +95,18 @@ class IdempotentProducerParityTest {
   void sequenceAndEpochErrorsMatchApacheKafka() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("odd-producers")) {
       if (CompatibilityMatrix.isFull()) {
-        try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.apache(workspace.directory("apache"), List.of())) {
+        try (SingleBroker apache = SingleBroker.apache(workspace.directory("apache"), List.of())) {
           assertEquals(EXPECTED_RESPONSES, sendBatches(apache), "on Apache Kafka");
         }
       }
-      try (SingleBrokerClusterProcesses castellan =
-          SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), List.of())) {
+      try (SingleBroker castellan =
+          SingleBroker.castellan(workspace.directory("castellan"), List.of())) {
         assertEquals(EXPECTED_RESPONSES, sendBatches(castellan));
       }
     }
   }
 
-  private static List<String> sendBatches(SingleBrokerClusterProcesses servers) throws IOException {
+  private static List<String> sendBatches(SingleBroker servers) throws IOException {
     RawProtocolTopicCreator.create(servers.kafkaPort(), TOPIC);
     List<String> responses = new ArrayList<>();
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), servers.kafkaPort())) {

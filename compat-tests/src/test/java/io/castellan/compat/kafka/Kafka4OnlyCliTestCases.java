@@ -15,7 +15,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -161,7 +161,7 @@ final class Kafka4OnlyCliTestCases {
                 "replication.factor=1",
                 "commit.interval.ms=100",
                 "state.dir=" + directory.resolve("state")));
-    try (ServerProcess application =
+    try (TestServer application =
         ApacheServerLauncher.startProgram(
             ApacheRelease.STREAMS_4_4_0,
             WordCountStreamsApp.class,

@@ -4,7 +4,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.FullMatrix;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @RealProcesses("log levels")
 class Kafka4ToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("new-tools");
-  private static final List<SingleBrokerClusterProcesses> PAIRS = new ArrayList<>();
+  private static final List<SingleBroker> PAIRS = new ArrayList<>();
 
   /**
    * The Castellan broker uses the same id as the Apache Kafka broker, so that the tools print the
@@ -35,12 +35,12 @@ class Kafka4ToolsParityTest {
   @BeforeAll
   static void startBoth() {
     PAIRS.add(
-        SingleBrokerClusterProcesses.kraft(
+        SingleBroker.kraft(
             ApacheRelease.KAFKA_4_4_0,
             WORKSPACE.directory("apache"),
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS));
     PAIRS.add(
-        SingleBrokerClusterProcesses.castellan(
+        SingleBroker.castellan(
             WORKSPACE.directory("castellan"),
             List.of(
                 "broker.id=" + BROKER_ID,
@@ -51,7 +51,7 @@ class Kafka4ToolsParityTest {
 
   @AfterAll
   static void stopBoth() {
-    PAIRS.forEach(SingleBrokerClusterProcesses::close);
+    PAIRS.forEach(SingleBroker::close);
     WORKSPACE.close();
   }
 

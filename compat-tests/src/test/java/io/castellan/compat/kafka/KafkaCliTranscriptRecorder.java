@@ -5,7 +5,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ final class KafkaCliTranscriptRecorder {
   private final String connect;
   private final StringBuilder transcript = new StringBuilder();
 
-  KafkaCliTranscriptRecorder(ApacheCliToolRunner tools, SingleBrokerClusterProcesses servers) {
+  KafkaCliTranscriptRecorder(ApacheCliToolRunner tools, SingleBroker servers) {
     this(tools, servers.bootstrap(), servers.connect());
   }
 
@@ -69,11 +69,11 @@ final class KafkaCliTranscriptRecorder {
    */
   static void compare(
       ApacheRelease release,
-      List<SingleBrokerClusterProcesses> apacheAndCastellan,
+      List<SingleBroker> apacheAndCastellan,
       Consumer<KafkaCliTranscriptRecorder> script) {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
       List<String> transcripts = new ArrayList<>();
-      for (SingleBrokerClusterProcesses pair : apacheAndCastellan) {
+      for (SingleBroker pair : apacheAndCastellan) {
         KafkaCliTranscriptRecorder recorder = new KafkaCliTranscriptRecorder(tools, pair);
         script.accept(recorder);
         transcripts.add(recorder.transcript());

@@ -9,14 +9,14 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
@@ -50,7 +50,7 @@ class KafkaClientAuthCompatTest {
   private static final int SSL = FreePorts.free();
   private static final int SASL_PLAINTEXT = FreePorts.free();
   private static final int SASL_SSL = FreePorts.free();
-  private static final List<ServerProcess> SERVERS = new ArrayList<>();
+  private static final List<TestServer> SERVERS = new ArrayList<>();
   private static final Map<ApacheRelease, ApacheCliToolRunner> TOOLS =
       new EnumMap<>(ApacheRelease.class);
   private static final List<String> MESSAGES = List.of("one", "two", "three");
@@ -110,7 +110,7 @@ class KafkaClientAuthCompatTest {
             + PLAIN
             + " required user_alice=\"secret\";");
     SERVERS.add(
-        CastellanProcessLauncher.combined(
+        CastellanLauncher.combined(
             WORKSPACE.directory("castellan"),
             ZOOKEEPER,
             PLAINTEXT,
@@ -155,7 +155,7 @@ class KafkaClientAuthCompatTest {
   @AfterAll
   static void stop() {
     TOOLS.values().forEach(ApacheCliToolRunner::close);
-    SERVERS.forEach(ServerProcess::close);
+    SERVERS.forEach(TestServer::close);
     WORKSPACE.close();
   }
 

@@ -9,7 +9,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
@@ -42,11 +42,11 @@ class KafkaClientVersionMatrixTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("client-matrix");
   private static final Map<ApacheRelease, ApacheCliToolRunner> TOOLS =
       new EnumMap<>(ApacheRelease.class);
-  private static SingleBrokerClusterProcesses servers;
+  private static SingleBroker servers;
 
   @BeforeAll
   static void startAndWrite() {
-    servers = SingleBrokerClusterProcesses.castellan(WORKSPACE.directory("castellan"), List.of());
+    servers = SingleBroker.castellan(WORKSPACE.directory("castellan"), List.of());
     for (ApacheRelease release : ApacheRelease.kafkaClients()) {
       ApacheCliToolRunner tools = tools(release);
       new VersionAwareKafkaCliRunner(tools, servers).createTopicsOnZooKeeper(CONSOLE, "measured");

@@ -7,7 +7,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.RealTimers;
 import java.io.File;
@@ -176,7 +176,7 @@ class KafkaClusterChaosTest {
         cluster.start(CASTELLAN, broker);
       }
       case PAUSE -> {
-        ServerProcess paused = cluster.process(broker);
+        TestServer paused = cluster.process(broker);
         paused.pause();
         sleep(durationMs);
         paused.resume();

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
@@ -56,9 +56,9 @@ class KafkaConnectCompatTest {
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#connect")
   void distributedWorkersSurviveWorkerAndBrokerFailures(ApacheRelease release) throws IOException {
-    try (ServerProcess zooKeeper =
-        CastellanProcessLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort)) {
-      ServerProcess broker = startBroker();
+    try (TestServer zooKeeper =
+        CastellanLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort)) {
+      TestServer broker = startBroker();
       try (KafkaConnectTestCluster workers =
               new KafkaConnectTestCluster(release, bootstrap, directory);
           KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
@@ -104,11 +104,11 @@ class KafkaConnectCompatTest {
             KafkaConnectTestCluster.source(sourceFile, TOPIC),
             KafkaConnectTestCluster.sink(sinkFile, TOPIC));
     appendLines();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort);
-        ServerProcess broker = startBroker()) {
+    try (TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort);
+        TestServer broker = startBroker()) {
       for (int attempt = 0; attempt < 2; attempt++) {
-        try (ServerProcess worker =
+        try (TestServer worker =
             KafkaConnectTestCluster.startStandalone(
                 release, bootstrap, workerDirectory, connectors)) {
           appendLines();
@@ -122,8 +122,8 @@ class KafkaConnectCompatTest {
     }
   }
 
-  private ServerProcess startBroker() {
-    return CastellanProcessLauncher.kafka(
+  private TestServer startBroker() {
+    return CastellanLauncher.kafka(
         directory.resolve("kafka"),
         port,
         "127.0.0.1:" + zooKeeperPort,
@@ -152,7 +152,7 @@ class KafkaConnectCompatTest {
     }
   }
 
-  private void awaitSinkOutput(ServerProcess worker) {
+  private void awaitSinkOutput(TestServer worker) {
     try {
       awaitSinkOutput();
     } catch (IllegalStateException e) {

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -58,7 +58,7 @@ final class KafkaConnectTestCluster implements AutoCloseable {
   private final ApacheRelease release;
   private final String bootstrap;
   private final Path directory;
-  private final Map<Integer, ServerProcess> workers = new TreeMap<>();
+  private final Map<Integer, TestServer> workers = new TreeMap<>();
 
   /**
    * Creates the cluster without starting a worker.
@@ -103,7 +103,7 @@ final class KafkaConnectTestCluster implements AutoCloseable {
    *
    * @param connectors the config of each connector
    */
-  static ServerProcess startStandalone(
+  static TestServer startStandalone(
       ApacheRelease release,
       String bootstrap,
       Path directory,
@@ -224,8 +224,8 @@ final class KafkaConnectTestCluster implements AutoCloseable {
     }
   }
 
-  ServerProcess worker(int port) {
-    ServerProcess worker = workers.get(port);
+  TestServer worker(int port) {
+    TestServer worker = workers.get(port);
     if (worker == null) {
       throw new IllegalStateException("no worker at port " + port);
     }
@@ -234,11 +234,11 @@ final class KafkaConnectTestCluster implements AutoCloseable {
 
   /** Returns the combined log output of all workers. */
   String output() {
-    return workers.values().stream().map(ServerProcess::output).collect(Collectors.joining("\n"));
+    return workers.values().stream().map(TestServer::output).collect(Collectors.joining("\n"));
   }
 
   @Override
   public void close() {
-    workers.values().forEach(ServerProcess::kill);
+    workers.values().forEach(TestServer::kill);
   }
 }

@@ -8,12 +8,12 @@ import io.castellan.compat.client.TopicRecordAndOffsetPrinter;
 import io.castellan.compat.client.TopicTestDataWriter;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZkNodeLauncher;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
@@ -77,13 +77,13 @@ class KafkaDataDirCompatTest {
   @Test
   @RealTimers
   void castellanAndApacheTakeOverEachOthersDataDirs(@TempDir Path directory) throws Exception {
-    String written = takeTurn(SingleBrokerClusterProcesses::apache, directory, "", Exit.STOP);
-    written = takeTurn(SingleBrokerClusterProcesses::castellan, directory, written, Exit.STOP);
-    written = takeTurn(SingleBrokerClusterProcesses::apache, directory, written, Exit.KILL);
-    written = takeTurn(SingleBrokerClusterProcesses::castellan, directory, written, Exit.KILL);
+    String written = takeTurn(SingleBroker::apache, directory, "", Exit.STOP);
+    written = takeTurn(SingleBroker::castellan, directory, written, Exit.STOP);
+    written = takeTurn(SingleBroker::apache, directory, written, Exit.KILL);
+    written = takeTurn(SingleBroker::castellan, directory, written, Exit.KILL);
 
-    assertEquals(written, list(SingleBrokerClusterProcesses::apache, directory));
-    assertEquals(written, list(SingleBrokerClusterProcesses::castellan, directory));
+    assertEquals(written, list(SingleBroker::apache, directory));
+    assertEquals(written, list(SingleBroker::castellan, directory));
     assertEquals(
         4L * TOPICS.size() * RECORDS,
         written.lines().filter(line -> line.contains(" epoch ")).count());
@@ -103,11 +103,11 @@ class KafkaDataDirCompatTest {
   @MethodSource("receivers")
   void apacheKafkaOpensDirectoriesCreatedByCastellan(ApacheRelease release, @TempDir Path directory)
       throws Exception {
-    BiFunction<Path, List<String>, SingleBrokerClusterProcesses> apache =
-        (path, lines) -> SingleBrokerClusterProcesses.apache(release, path, lines);
-    String written = takeTurn(SingleBrokerClusterProcesses::castellan, directory, "", Exit.STOP);
+    BiFunction<Path, List<String>, SingleBroker> apache =
+        (path, lines) -> SingleBroker.apache(release, path, lines);
+    String written = takeTurn(SingleBroker::castellan, directory, "", Exit.STOP);
     String afterSecondWrite = takeTurn(apache, directory, written, Exit.STOP);
-    assertEquals(afterSecondWrite, list(SingleBrokerClusterProcesses::castellan, directory));
+    assertEquals(afterSecondWrite, list(SingleBroker::castellan, directory));
     assertTrue(
         afterSecondWrite.contains("plain-2 end 1000 committed 216 'by fill'"),
         afterSecondWrite::toString);
@@ -124,21 +124,18 @@ class KafkaDataDirCompatTest {
       String format, boolean killed, @TempDir Path directory) {
     List<String> old = new ArrayList<>(BROKER_CONFIG);
     old.add("log.message.format.version=" + format);
-    BiFunction<Path, List<String>, SingleBrokerClusterProcesses> apache =
-        (path, lines) -> SingleBrokerClusterProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, old);
+    BiFunction<Path, List<String>, SingleBroker> apache =
+        (path, lines) -> SingleBroker.apache(ApacheRelease.KAFKA_2_7_2, path, old);
     String written = writeOldCodecs(apache, directory, killed);
-    assertEquals(written, list(SingleBrokerClusterProcesses::castellan, directory, OLD_CODECS));
-    String afterSecondWrite =
-        writeOldCodecs(SingleBrokerClusterProcesses::castellan, directory, killed);
+    assertEquals(written, list(SingleBroker::castellan, directory, OLD_CODECS));
+    String afterSecondWrite = writeOldCodecs(SingleBroker::castellan, directory, killed);
     assertEquals(afterSecondWrite, list(apache, directory, OLD_CODECS));
     assertTrue(afterSecondWrite.contains("lz4-0 end " + 2 * RECORDS), afterSecondWrite::toString);
   }
 
   private static String writeOldCodecs(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start,
-      Path directory,
-      boolean killed) {
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, BROKER_CONFIG);
+      BiFunction<Path, List<String>, SingleBroker> start, Path directory, boolean killed) {
+    try (SingleBroker servers = start.apply(directory, BROKER_CONFIG);
         ApacheCliToolRunner oldClient =
             ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_10_2_2)) {
       List<String> arguments = new ArrayList<>(List.of(servers.bootstrap(), "old"));
@@ -165,18 +162,18 @@ class KafkaDataDirCompatTest {
   void loadsCommittedOffsetsStoredInMessageFormatV1(@TempDir Path directory) throws Exception {
     List<String> old =
         List.of("inter.broker.protocol.version=0.10.2", "log.message.format.version=0.10.2");
-    BiFunction<Path, List<String>, SingleBrokerClusterProcesses> apache =
-        (path, lines) -> SingleBrokerClusterProcesses.apache(ApacheRelease.KAFKA_2_7_2, path, old);
+    BiFunction<Path, List<String>, SingleBroker> apache =
+        (path, lines) -> SingleBroker.apache(ApacheRelease.KAFKA_2_7_2, path, old);
 
-    try (SingleBrokerClusterProcesses servers = apache.apply(directory, old)) {
+    try (SingleBroker servers = apache.apply(directory, old)) {
       createTopics(servers);
       run(TopicTestDataWriter.class, servers, "0");
     }
-    String listing = list(SingleBrokerClusterProcesses::castellan, directory);
+    String listing = list(SingleBroker::castellan, directory);
     assertTrue(listing.contains("plain-2 end 0 committed 2 'by fill'"), listing::toString);
   }
 
-  private static void createTopics(SingleBrokerClusterProcesses servers) throws Exception {
+  private static void createTopics(SingleBroker servers) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", servers.bootstrap()))) {
       admin
           .createTopics(TOPICS.stream().map(name -> new NewTopic(name, 3, (short) 1)).toList())
@@ -197,12 +194,12 @@ class KafkaDataDirCompatTest {
    * @return the new contents
    */
   private static String takeTurn(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start,
+      BiFunction<Path, List<String>, SingleBroker> start,
       Path directory,
       String expected,
       Exit exit)
       throws Exception {
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, BROKER_CONFIG)) {
+    try (SingleBroker servers = start.apply(directory, BROKER_CONFIG)) {
       if (expected.isEmpty()) {
         createTopics(servers);
       } else {
@@ -221,42 +218,35 @@ class KafkaDataDirCompatTest {
    * Kills the broker and ZooKeeper, then restarts ZooKeeper alone until the broker's session has
    * expired. A broker with the same id cannot start until then.
    */
-  private static void kill(SingleBrokerClusterProcesses servers, Path directory) {
+  private static void kill(SingleBroker servers, Path directory) {
     servers.kafka().kill();
     servers.zooKeeper().kill();
     int port = FreePorts.free();
-    try (ServerProcess zooKeeper =
-        CastellanProcessLauncher.zooKeeper(
+    try (TestServer zooKeeper =
+        CastellanLauncher.zooKeeper(
             directory.resolve("zookeeper"), port, "minSessionTimeout=1000")) {
       ZkNodeLauncher.awaitUnregistered(port, 0);
       zooKeeper.stop();
     }
   }
 
-  private static String list(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start, Path directory) {
+  private static String list(BiFunction<Path, List<String>, SingleBroker> start, Path directory) {
     return list(start, directory, TOPICS);
   }
 
   private static String list(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start,
-      Path directory,
-      List<String> topics) {
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, BROKER_CONFIG)) {
+      BiFunction<Path, List<String>, SingleBroker> start, Path directory, List<String> topics) {
+    try (SingleBroker servers = start.apply(directory, BROKER_CONFIG)) {
       return run(TopicRecordAndOffsetPrinter.class, servers, topics);
     }
   }
 
-  private static String run(
-      Class<?> client, SingleBrokerClusterProcesses servers, String... arguments) {
+  private static String run(Class<?> client, SingleBroker servers, String... arguments) {
     return run(client, servers, TOPICS, arguments);
   }
 
   private static String run(
-      Class<?> client,
-      SingleBrokerClusterProcesses servers,
-      List<String> topics,
-      String... arguments) {
+      Class<?> client, SingleBroker servers, List<String> topics, String... arguments) {
     topics.forEach(EveryBroker.of(servers.bootstrap())::awaitTopic);
     List<String> all = new ArrayList<>(List.of(servers.bootstrap()));
     all.addAll(List.of(arguments));

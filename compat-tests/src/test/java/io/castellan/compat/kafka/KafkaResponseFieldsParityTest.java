@@ -7,7 +7,7 @@ import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
@@ -43,21 +43,20 @@ class KafkaResponseFieldsParityTest {
   private static final int ROUNDS = 10;
 
   private static @Nullable TempServerDirectories workspace;
-  private static @Nullable SingleBrokerClusterProcesses apache;
-  private static @Nullable SingleBrokerClusterProcesses castellan;
+  private static @Nullable SingleBroker apache;
+  private static @Nullable SingleBroker castellan;
 
   @BeforeAll
   static void start() throws IOException {
     workspace = new TempServerDirectories("fields");
 
-    castellan =
-        SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), BROKER_CONFIG);
+    castellan = SingleBroker.castellan(workspace.directory("castellan"), BROKER_CONFIG);
   }
 
-  private static SingleBrokerClusterProcesses apache() {
+  private static SingleBroker apache() {
     if (apache == null) {
       apache =
-          SingleBrokerClusterProcesses.apache(
+          SingleBroker.apache(
               ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), BROKER_CONFIG);
     }
     return apache;
@@ -93,7 +92,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   private interface Scenario {
-    String run(SingleBrokerClusterProcesses servers) throws Exception;
+    String run(SingleBroker servers) throws Exception;
   }
 
   private static void assertMatch(String name, Scenario scenario) throws Exception {
@@ -123,13 +122,12 @@ class KafkaResponseFieldsParityTest {
   @FullMatrix
   void responsesMatchApacheKafka44() throws Exception {
     try (TempServerDirectories newest = new TempServerDirectories("fields-4.4");
-        SingleBrokerClusterProcesses kraft =
-            SingleBrokerClusterProcesses.kraft(
+        SingleBroker kraft =
+            SingleBroker.kraft(
                 ApacheRelease.KAFKA_4_4_0,
                 newest.directory("apache"),
                 JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
-        SingleBrokerClusterProcesses fresh =
-            SingleBrokerClusterProcesses.castellan(newest.directory("castellan"), List.of())) {
+        SingleBroker fresh = SingleBroker.castellan(newest.directory("castellan"), List.of())) {
       Map<ApiKey, ApiVersions.Response.ApiVersion> supported = parseVersions(versions(kraft));
       assertAll(
           () ->
@@ -178,11 +176,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   private static String runProduceAndFetch(
-      SingleBrokerClusterProcesses servers,
-      int firstProduce,
-      int lastProduce,
-      int firstFetch,
-      int lastFetch)
+      SingleBroker servers, int firstProduce, int lastProduce, int firstFetch, int lastFetch)
       throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       ProduceFetchTestCases scenarios = new ProduceFetchTestCases(connection);
@@ -197,7 +191,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   private static String runGroupScenarios(
-      SingleBrokerClusterProcesses servers,
+      SingleBroker servers,
       Map<ApiKey, ApiVersions.Response.ApiVersion> supported,
       boolean groupMaxSizeIsThree)
       throws IOException {
@@ -211,7 +205,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   private static String runLogScenarios(
-      SingleBrokerClusterProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
+      SingleBroker servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
       throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       PartitionLogApiTestCases scenarios = new PartitionLogApiTestCases(connection);
@@ -225,7 +219,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   private static String runConfigScenarios(
-      SingleBrokerClusterProcesses servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
+      SingleBroker servers, Map<ApiKey, ApiVersions.Response.ApiVersion> supported)
       throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       DescribeConfigsTestCases scenarios = new DescribeConfigsTestCases(connection);
@@ -247,7 +241,7 @@ class KafkaResponseFieldsParityTest {
   }
 
   /** Returns a line for each API of a broker, with its key and its lowest and highest version. */
-  private static List<String> versions(SingleBrokerClusterProcesses servers) throws IOException {
+  private static List<String> versions(SingleBroker servers) throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       return connection
           .sendAndReceive(

@@ -6,9 +6,9 @@ import io.castellan.compat.client.WordCountStreamsApp;
 import io.castellan.compat.client.WordCountTopicPrinter;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
@@ -90,12 +90,12 @@ class KafkaStreamsExactlyOnceTest {
   void countsEveryWordExactlyOnceAcrossCrashes(Application application, @TempDir Path directory)
       throws Exception {
     Files.createDirectories(directory.resolve("kafka"));
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(
+    try (TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
         KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
-      ServerProcess broker = startBroker(directory);
-      ServerProcess counter = null;
+      TestServer broker = startBroker(directory);
+      TestServer counter = null;
       try {
         testClient.createTopic(bootstrap, INPUT, 3);
         testClient.createTopic(bootstrap, OUTPUT, 3);
@@ -124,8 +124,8 @@ class KafkaStreamsExactlyOnceTest {
     }
   }
 
-  private ServerProcess startBroker(Path directory) {
-    return CastellanProcessLauncher.kafka(
+  private TestServer startBroker(Path directory) {
+    return CastellanLauncher.kafka(
         directory.resolve("kafka"), port, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
   }
 
@@ -133,7 +133,7 @@ class KafkaStreamsExactlyOnceTest {
    * Starts the application with an empty state directory, so that it restores its state from the
    * broker.
    */
-  private ServerProcess start(Application application, Path directory, String stateDirectory) {
+  private TestServer start(Application application, Path directory, String stateDirectory) {
     List<String> config =
         new ArrayList<>(
             List.of(

@@ -5,7 +5,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 class KafkaToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("tools");
-  private static final Map<String, SingleBrokerClusterProcesses> SERVERS = new HashMap<>();
+  private static final Map<String, SingleBroker> SERVERS = new HashMap<>();
 
   private static List<ApacheRelease> originals() {
     if (MetadataMode.isKraft()) {
@@ -39,7 +39,7 @@ class KafkaToolsParityTest {
 
   @AfterAll
   static void stopServers() {
-    SERVERS.values().forEach(SingleBrokerClusterProcesses::close);
+    SERVERS.values().forEach(SingleBroker::close);
     WORKSPACE.close();
   }
 
@@ -47,7 +47,7 @@ class KafkaToolsParityTest {
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafka")
   void toolOutputMatchesApacheKafka(ApacheRelease release) throws Exception {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
-      String castellan = transcript(tools, "castellan", SingleBrokerClusterProcesses::castellan);
+      String castellan = transcript(tools, "castellan", SingleBroker::castellan);
       for (ApacheRelease original : originals()) {
         Recordings.assertMatch(
             "kafka/tools-" + release.version() + "-on-" + original.version(),
@@ -56,7 +56,7 @@ class KafkaToolsParityTest {
                 transcript(
                     tools,
                     original.id(),
-                    (path, config) -> SingleBrokerClusterProcesses.apache(original, path, config)),
+                    (path, config) -> SingleBroker.apache(original, path, config)),
             () -> castellan);
       }
     }
@@ -65,7 +65,7 @@ class KafkaToolsParityTest {
   private static String transcript(
       ApacheCliToolRunner tools,
       String server,
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start) {
+      BiFunction<Path, List<String>, SingleBroker> start) {
     var recorder =
         new KafkaCliTranscriptRecorder(
             tools,

@@ -7,12 +7,12 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.EmbeddedKdc;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -80,7 +80,7 @@ class KerberizedClusterTest {
       String connect = "localhost:" + zooKeeperPort;
       int castellanPort = FreePorts.free();
       int apachePort = FreePorts.free();
-      try (ServerProcess zooKeeper =
+      try (TestServer zooKeeper =
               ApacheServerLauncher.zooKeeper(
                   ApacheRelease.ZOOKEEPER_3_9_6,
                   Files.createDirectory(directory.resolve("zk")),
@@ -91,14 +91,14 @@ class KerberizedClusterTest {
                       "kerberos.removeHostFromPrincipal=true",
                       "kerberos.removeRealmFromPrincipal=true"),
                   jvm);
-          ServerProcess castellan =
-              CastellanProcessLauncher.kafka(
+          TestServer castellan =
+              CastellanLauncher.kafka(
                   Files.createDirectory(directory.resolve("castellan")),
                   castellanPort,
                   connect,
                   brokerConfig(0, castellanPort),
                   jvm);
-          ServerProcess apache =
+          TestServer apache =
               ApacheServerLauncher.kafka(
                   ApacheRelease.KAFKA_3_4_1,
                   Files.createDirectory(directory.resolve("apache")),

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
@@ -98,8 +98,7 @@ class KraftRebalanceTest {
 
   private static void expect(KafkaCluster cluster, String command, int exitCode, String text) {
     CliToolResult result =
-        CastellanProcessLauncher.tool(
-            (command + " --bootstrap-server " + cluster.bootstrap()).split(" "));
+        CastellanLauncher.tool((command + " --bootstrap-server " + cluster.bootstrap()).split(" "));
     assertEquals(exitCode, result.exitCode(), result::toString);
     assertTrue((result.out() + result.err()).contains(text), result::toString);
   }

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.client.AllPartitionsProducer;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
@@ -35,8 +35,7 @@ class LagToolOnApacheKafkaTest {
   @ParameterizedTest
   @MethodSource("releases")
   void reportsConsumerGroupLag(ApacheRelease release, @TempDir Path directory) throws Exception {
-    try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.apache(release, directory, List.of());
+    try (SingleBroker apache = SingleBroker.apache(release, directory, List.of());
         Admin admin = Admin.create(Map.of("bootstrap.servers", apache.bootstrap()))) {
       admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
       AllPartitionsProducer.main(new String[] {apache.bootstrap(), "t", "10"});
@@ -45,8 +44,7 @@ class LagToolOnApacheKafkaTest {
               "slow", Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(2)))
           .all()
           .get();
-      CliToolResult lag =
-          CastellanProcessLauncher.tool("lag", "--bootstrap-server", apache.bootstrap());
+      CliToolResult lag = CastellanLauncher.tool("lag", "--bootstrap-server", apache.bootstrap());
       assertEquals(0, lag.exitCode(), lag::toString);
       assertEquals(
           List.of("GROUP TOPIC LAG", "slow t 8"),

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
@@ -40,12 +40,12 @@ class LargeConsumerGroupParityTest {
     try (TempServerDirectories workspace = new TempServerDirectories("crowd")) {
       Durations castellan;
       Durations apache;
-      try (SingleBrokerClusterProcesses servers =
-          SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), List.of())) {
+      try (SingleBroker servers =
+          SingleBroker.castellan(workspace.directory("castellan"), List.of())) {
         castellan = measure(servers);
       }
-      try (SingleBrokerClusterProcesses servers =
-          SingleBrokerClusterProcesses.kraft(
+      try (SingleBroker servers =
+          SingleBroker.kraft(
               ApacheRelease.KAFKA_4_4_0,
               workspace.directory("apache"),
               JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
@@ -66,7 +66,7 @@ class LargeConsumerGroupParityTest {
     }
   }
 
-  private static Durations measure(SingleBrokerClusterProcesses servers) throws Exception {
+  private static Durations measure(SingleBroker servers) throws Exception {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       ConsumerGroupHeartbeatParityTest.createTopic(connection, "t", PARTITIONS);
       Await.until(

@@ -8,7 +8,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TestTopics;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
@@ -59,8 +59,8 @@ class LogDirFailureParityTest {
     Recordings.assertMatch(
         "kafka/log-dir-failure-3.4.1",
         "? ",
-        () -> runScenario(SingleBrokerClusterProcesses::apache, root.resolve("apache")),
-        () -> runScenario(SingleBrokerClusterProcesses::castellan, root.resolve("castellan")));
+        () -> runScenario(SingleBroker::apache, root.resolve("apache")),
+        () -> runScenario(SingleBroker::castellan, root.resolve("castellan")));
   }
 
   /**
@@ -124,15 +124,14 @@ class LogDirFailureParityTest {
   }
 
   private static String runScenario(
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start, Path directory)
-      throws Exception {
+      BiFunction<Path, List<String>, SingleBroker> start, Path directory) throws Exception {
     Path a = Files.createDirectories(directory.resolve("a"));
     Path b = Files.createDirectory(directory.resolve("b"));
     List<String> brokerConfig = List.of("log.dirs=" + a + "," + b);
     Path movedAside = directory.resolve("gone");
     StringBuilder transcript = new StringBuilder();
     Path failing;
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, brokerConfig)) {
+    try (SingleBroker servers = start.apply(directory, brokerConfig)) {
       for (String topic : TOPICS) {
         RawProtocolTopicCreator.create(servers.kafkaPort(), topic);
       }
@@ -143,21 +142,20 @@ class LogDirFailureParityTest {
       transcript.append("? one disappears\n" + produceAndConsume(servers, 1));
     }
     Files.writeString(failing, "no directory");
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, brokerConfig)) {
+    try (SingleBroker servers = start.apply(directory, brokerConfig)) {
       servers.kafka().expectLogError(EXPECTED_LOG_ERRORS);
       transcript.append("? restart without it\n" + produceAndConsume(servers, 1));
     }
     Files.delete(failing);
     Files.move(movedAside, failing);
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, brokerConfig)) {
+    try (SingleBroker servers = start.apply(directory, brokerConfig)) {
       transcript.append("? restart with it\n" + produceAndConsume(servers, 0));
     }
     return transcript.toString();
   }
 
   /** Returns what the broker serves once this many of its log directories are offline. */
-  private static String produceAndConsume(SingleBrokerClusterProcesses servers, int failed)
-      throws Exception {
+  private static String produceAndConsume(SingleBroker servers, int failed) throws Exception {
     Map<String, Object> config =
         Map.of(
             "bootstrap.servers",
@@ -206,7 +204,7 @@ class LogDirFailureParityTest {
   }
 
   /** Sends a record to each topic, without retries, and returns the topics that accepted it. */
-  private static List<String> write(SingleBrokerClusterProcesses servers) throws IOException {
+  private static List<String> write(SingleBroker servers) throws IOException {
     List<String> written = new ArrayList<>();
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       for (String topic : TOPICS) {

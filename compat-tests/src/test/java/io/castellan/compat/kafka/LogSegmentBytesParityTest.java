@@ -10,7 +10,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.FullMatrix;
 import java.io.File;
 import java.io.IOException;
@@ -53,7 +53,7 @@ class LogSegmentBytesParityTest {
     SortedMap<String, byte[]> expected =
         write(writer, LogSegmentBytesParityTest::startApache, root.resolve("apache"));
     SortedMap<String, byte[]> found =
-        write(writer, SingleBrokerClusterProcesses::castellan, root.resolve("castellan"));
+        write(writer, SingleBroker::castellan, root.resolve("castellan"));
     assertEquals(expected.keySet(), found.keySet());
     assertTrue(expected.size() > 20, () -> "files: " + expected.keySet());
     List<String> different = new ArrayList<>();
@@ -70,8 +70,7 @@ class LogSegmentBytesParityTest {
    * Starts Apache Kafka with Castellan's codec libraries, because compressed output differs between
    * library versions.
    */
-  private static SingleBrokerClusterProcesses startApache(
-      Path directory, List<String> brokerLines) {
+  private static SingleBroker startApache(Path directory, List<String> brokerLines) {
     String codecs =
         Stream.of(Snappy.class, Zstd.class, LZ4Factory.class)
             .map(
@@ -80,18 +79,15 @@ class LogSegmentBytesParityTest {
             .collect(Collectors.joining(File.pathSeparator));
     List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     jvm.addAll(List.of("-cp", codecs));
-    return SingleBrokerClusterProcesses.apache(
-        ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm);
+    return SingleBroker.apache(ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm);
   }
 
   private static SortedMap<String, byte[]> write(
-      ApacheRelease writer,
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start,
-      Path directory)
+      ApacheRelease writer, BiFunction<Path, List<String>, SingleBroker> start, Path directory)
       throws Exception {
     Files.createDirectory(directory);
     List<String> codecs = writer.isAtLeast(2, 1) ? CODECS : CODECS.subList(0, 4);
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, List.of());
+    try (SingleBroker servers = start.apply(directory, List.of());
         ApacheCliToolRunner client = ApacheCliToolRunner.withTestClients(writer)) {
       List<String> arguments =
           new ArrayList<>(List.of(servers.bootstrap(), "r", String.valueOf(TIMESTAMP)));

@@ -13,7 +13,7 @@ import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
@@ -69,7 +69,7 @@ class LogSegmentFilesParityTest {
       Outcome found =
           runScenario(
               client,
-              SingleBrokerClusterProcesses::castellan,
+              SingleBroker::castellan,
               root.resolve("castellan"),
               retention,
               beans -> {
@@ -129,12 +129,7 @@ class LogSegmentFilesParityTest {
     for (int attempt = 1; ; attempt++) {
       try {
         Outcome outcome =
-            runScenario(
-                client,
-                SingleBrokerClusterProcesses::apache,
-                directory,
-                retention,
-                beanValues -> {});
+            runScenario(client, SingleBroker::apache, directory, retention, beanValues -> {});
         assertTrue(
             wasCleanlyShutDown(directory, "a") && wasCleanlyShutDown(directory, "b"),
             "Apache Kafka did not close the logs of both directories");
@@ -227,7 +222,7 @@ class LogSegmentFilesParityTest {
 
   private static Outcome runScenario(
       ApacheCliToolRunner client,
-      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start,
+      BiFunction<Path, List<String>, SingleBroker> start,
       Path directory,
       boolean retention,
       Consumer<Map<String, String>> verifier)
@@ -238,7 +233,7 @@ class LogSegmentFilesParityTest {
         List.of("log.dirs=" + a + "," + b, "log.retention.check.interval.ms=500");
     StringBuilder transcript = new StringBuilder("? responses\n");
     Map<String, String> beanValues = new TreeMap<>();
-    try (SingleBrokerClusterProcesses servers = start.apply(directory, brokerConfig)) {
+    try (SingleBroker servers = start.apply(directory, brokerConfig)) {
       List<String> arguments =
           new ArrayList<>(List.of(servers.bootstrap(), a.toString(), b.toString()));
       if (retention) {

@@ -3,9 +3,9 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
@@ -40,8 +40,8 @@ class MetadataAfterBrokerRestartTest {
    * Starts a broker. The broker that starts first becomes the controller, so the second broker
    * depends on it for metadata.
    */
-  private ServerProcess start(int id, int port) {
-    return CastellanProcessLauncher.kafka(
+  private TestServer start(int id, int port) {
+    return CastellanLauncher.kafka(
         directory.resolve("broker-" + id),
         port,
         "127.0.0.1:" + zooKeeperPort,
@@ -54,9 +54,9 @@ class MetadataAfterBrokerRestartTest {
     for (String name : List.of("zookeeper", "broker-0", "broker-1")) {
       Files.createDirectory(directory.resolve(name));
     }
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort);
-        ServerProcess controller = start(0, controllerPort)) {
+    try (TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(directory.resolve("zookeeper"), zooKeeperPort);
+        TestServer controller = start(0, controllerPort)) {
       try (RawKafkaConnection connection = new RawKafkaConnection(controllerPort)) {
         RawProtocolTopicCreator.create(connection, Map.of("t", Map.of()), PARTITIONS);
       }
@@ -64,7 +64,7 @@ class MetadataAfterBrokerRestartTest {
       for (String ending : List.of("a clean stop", "a kill")) {
         CompletableFuture<String> result =
             CompletableFuture.supplyAsync(this::fetchMetadataOnceListening);
-        try (ServerProcess restarted = start(1, port)) {
+        try (TestServer restarted = start(1, port)) {
           assertEquals(
               "error 0, led " + PARTITIONS,
               result.join(),

@@ -6,8 +6,8 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
@@ -46,16 +46,15 @@ class MirrorMakerTest {
   void mirrorMaker2ReplicatesInBothDirections(ApacheRelease release, @TempDir Path directory)
       throws IOException {
     Path mirrorDirectory = Files.createDirectory(directory.resolve("mirror"));
-    try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.apache(
-                Files.createDirectory(directory.resolve("apache")), List.of());
-        SingleBrokerClusterProcesses castellan =
-            SingleBrokerClusterProcesses.castellan(
+    try (SingleBroker apache =
+            SingleBroker.apache(Files.createDirectory(directory.resolve("apache")), List.of());
+        SingleBroker castellan =
+            SingleBroker.castellan(
                 Files.createDirectory(directory.resolve("castellan")), List.of());
         KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
-      Map<String, SingleBrokerClusterProcesses> clusters =
+      Map<String, SingleBroker> clusters =
           new TreeMap<>(Map.of("apache", apache, "castellan", castellan));
-      for (SingleBrokerClusterProcesses cluster : clusters.values()) {
+      for (SingleBroker cluster : clusters.values()) {
         KafkaTestSetupClient.createTopic(
             cluster.bootstrap(),
             new NewTopic("t", PARTITIONS, (short) 1)
@@ -66,7 +65,7 @@ class MirrorMakerTest {
             cluster.bootstrap(),
             "--topic t --group g --from-beginning --max-messages " + RECORDS);
       }
-      ServerProcess mirror = startMirrorMaker2(release, mirrorDirectory, apache, castellan);
+      TestServer mirror = startMirrorMaker2(release, mirrorDirectory, apache, castellan);
       try {
         awaitCopies(testClient, apache, castellan, 1);
         // Wait for the mirrored group offsets before restarting MirrorMaker. Newer releases do not
@@ -95,16 +94,12 @@ class MirrorMakerTest {
    * Writes a second set of records to each cluster, twice as large as the first set. Half of its
    * values are new, so they cannot be mistaken for mirrored duplicates of the first set.
    */
-  private static void write(
-      KafkaTestSetupClient testClient, Map<String, SingleBrokerClusterProcesses> clusters) {
+  private static void write(KafkaTestSetupClient testClient, Map<String, SingleBroker> clusters) {
     clusters.values().forEach(cluster -> testClient.write(cluster.bootstrap(), "t", 2 * RECORDS));
   }
 
-  private static ServerProcess startMirrorMaker2(
-      ApacheRelease release,
-      Path directory,
-      SingleBrokerClusterProcesses apache,
-      SingleBrokerClusterProcesses castellan) {
+  private static TestServer startMirrorMaker2(
+      ApacheRelease release, Path directory, SingleBroker apache, SingleBroker castellan) {
     List<String> lines =
         new ArrayList<>(
             List.of(
@@ -144,10 +139,7 @@ class MirrorMakerTest {
   }
 
   private static void awaitCopies(
-      KafkaTestSetupClient testClient,
-      SingleBrokerClusterProcesses apache,
-      SingleBrokerClusterProcesses castellan,
-      int times) {
+      KafkaTestSetupClient testClient, SingleBroker apache, SingleBroker castellan, int times) {
     awaitCopy(testClient, apache, "t", castellan, "apache.t", times);
     awaitCopy(testClient, castellan, "t", apache, "castellan.t", times);
   }
@@ -158,9 +150,9 @@ class MirrorMakerTest {
    */
   private static void awaitCopy(
       KafkaTestSetupClient testClient,
-      SingleBrokerClusterProcesses from,
+      SingleBroker from,
       String topic,
-      SingleBrokerClusterProcesses to,
+      SingleBroker to,
       String copy,
       int times) {
     Map<Integer, List<String>> expected = testClient.values(from.bootstrap(), topic);
@@ -194,7 +186,7 @@ class MirrorMakerTest {
    * Waits until the consumer group has a committed offset for each partition of the mirrored topic.
    */
   private static void awaitGroup(
-      KafkaTestSetupClient testClient, SingleBrokerClusterProcesses cluster, String copy) {
+      KafkaTestSetupClient testClient, SingleBroker cluster, String copy) {
     Await.until(
         "offsets in " + copy,
         TIMEOUT,
@@ -208,7 +200,7 @@ class MirrorMakerTest {
   }
 
   private static String config(
-      KafkaTestSetupClient testClient, SingleBrokerClusterProcesses cluster, String topic) {
+      KafkaTestSetupClient testClient, SingleBroker cluster, String topic) {
     String described =
         testClient.run(ApacheCliTool.TOPICS, cluster.bootstrap(), "--describe --topic " + topic);
     return Stream.of(described.split("[\\s,]+"))
@@ -222,11 +214,10 @@ class MirrorMakerTest {
    */
   @Test
   void mirrorMaker1ReplicatesInBothDirections(@TempDir Path directory) throws IOException {
-    try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.apache(
-                Files.createDirectory(directory.resolve("apache")), List.of());
-        SingleBrokerClusterProcesses castellan =
-            SingleBrokerClusterProcesses.castellan(
+    try (SingleBroker apache =
+            SingleBroker.apache(Files.createDirectory(directory.resolve("apache")), List.of());
+        SingleBroker castellan =
+            SingleBroker.castellan(
                 Files.createDirectory(directory.resolve("castellan")), List.of());
         KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
       mirrorWithMirrorMaker1(
@@ -242,8 +233,8 @@ class MirrorMakerTest {
 
   private static void mirrorWithMirrorMaker1(
       KafkaTestSetupClient testClient,
-      SingleBrokerClusterProcesses from,
-      SingleBrokerClusterProcesses to,
+      SingleBroker from,
+      SingleBroker to,
       String topic,
       Path directory) {
     testClient.createTopic(from.bootstrap(), topic, PARTITIONS);
@@ -260,7 +251,7 @@ class MirrorMakerTest {
         ApacheServerLauncher.write(
             directory.resolve("producer.properties"),
             List.of("bootstrap.servers=" + to.bootstrap()));
-    try (ServerProcess mirror =
+    try (TestServer mirror =
         ApacheServerLauncher.startProgram(
             ApacheRelease.KAFKA_2_7_2,
             "kafka.tools.MirrorMaker",

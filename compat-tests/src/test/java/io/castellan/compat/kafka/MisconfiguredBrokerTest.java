@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -44,7 +44,7 @@ class MisconfiguredBrokerTest {
       assertStartupFails(
           "Cannot register broker ID 0: /brokers/ids/0 is held by ZooKeeper session 0x",
           () ->
-              CastellanProcessLauncher.kafka(
+              CastellanLauncher.kafka(
                   duplicateIdDirectory,
                   FreePorts.free(),
                   connect,
@@ -57,12 +57,12 @@ class MisconfiguredBrokerTest {
       assertStartupFails(
           "cluster.id",
           () ->
-              CastellanProcessLauncher.kafka(
+              CastellanLauncher.kafka(
                   cluster.directory(1), cluster.port(1), connect + "/another", "broker.id=1"));
       assertStartupFails(
           "broker.id",
           () ->
-              CastellanProcessLauncher.kafka(
+              CastellanLauncher.kafka(
                   cluster.directory(1), cluster.port(1), connect, "broker.id=2"));
       cluster.start(CASTELLAN, 1);
       cluster.topics().awaitInSync("t", 2, 2);

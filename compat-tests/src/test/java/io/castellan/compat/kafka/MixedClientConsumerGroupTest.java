@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.AllPartitionsProducer;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
@@ -150,8 +150,8 @@ class MixedClientConsumerGroupTest {
     private final int partitions;
     private final int zooKeeperPort = FreePorts.free();
     private final int kafkaPort = FreePorts.free();
-    private final ServerProcess zooKeeper;
-    private ServerProcess broker;
+    private final TestServer zooKeeper;
+    private TestServer broker;
     private final ConsumerProcessLauncher consumers;
     private final RecordedConsumerHistoryReader journals;
     private final Admin admin;
@@ -163,7 +163,7 @@ class MixedClientConsumerGroupTest {
       Path journalDirectory = Files.createDirectory(directory.resolve("journals"));
       journals = new RecordedConsumerHistoryReader(journalDirectory);
       zooKeeper =
-          CastellanProcessLauncher.zooKeeper(
+          CastellanLauncher.zooKeeper(
               Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
       Files.createDirectory(directory.resolve("kafka"));
       broker = startBroker();
@@ -173,8 +173,8 @@ class MixedClientConsumerGroupTest {
       admin.createTopics(List.of(new NewTopic(TOPIC, partitions, (short) 1))).all().get();
     }
 
-    private ServerProcess startBroker() {
-      return CastellanProcessLauncher.kafka(
+    private TestServer startBroker() {
+      return CastellanLauncher.kafka(
           directory.resolve("kafka"), kafkaPort, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG);
     }
 
@@ -273,7 +273,7 @@ class MixedClientConsumerGroupTest {
     @Override
     public void close() {
       try (zooKeeper;
-          ServerProcess last = broker;
+          TestServer last = broker;
           admin;
           consumers) {
         consumers.names().forEach(journals::stop);

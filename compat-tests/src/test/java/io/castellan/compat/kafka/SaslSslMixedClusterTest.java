@@ -8,12 +8,12 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
@@ -85,8 +85,8 @@ class SaslSslMixedClusterTest {
     int castellanPort = FreePorts.free();
     int apachePort = FreePorts.free();
     String connect = "localhost:" + zooKeeperTlsPort;
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(
+    try (TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zk")),
                 FreePorts.free(),
                 "secureClientPort=" + zooKeeperTlsPort,
@@ -94,13 +94,13 @@ class SaslSslMixedClusterTest {
                 "ssl.keyStore.password=" + SelfSignedKeyStore.PASSWORD,
                 "ssl.trustStore.location=" + trust,
                 "ssl.trustStore.password=" + SelfSignedKeyStore.PASSWORD);
-        ServerProcess castellan =
-            CastellanProcessLauncher.kafka(
+        TestServer castellan =
+            CastellanLauncher.kafka(
                 Files.createDirectory(directory.resolve("castellan")),
                 castellanPort,
                 connect,
                 brokerConfig(0, castellanPort, certificate, trust).toArray(String[]::new));
-        ServerProcess apache =
+        TestServer apache =
             ApacheServerLauncher.kafka(
                 ApacheRelease.KAFKA_3_4_1,
                 Files.createDirectory(directory.resolve("apache")),

@@ -6,10 +6,10 @@ import io.castellan.compat.client.SchemaRegistryLikeClient;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
@@ -49,18 +49,18 @@ class SchemaRegistryWorkloadTest {
   private final int zooKeeperPort = FreePorts.free();
   private final int kafkaPort = FreePorts.free();
   private final String bootstrap = "127.0.0.1:" + kafkaPort;
-  private final List<ServerProcess> writers = new ArrayList<>();
+  private final List<TestServer> writers = new ArrayList<>();
 
   @TempDir Path directory;
 
   @Test
   void schemaRegistryWorkloadLosesNoRecordWhenWriterOrBrokerIsKilled() throws Exception {
-    ServerProcess server = startServer();
+    TestServer server = startServer();
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0)) {
       KafkaTestSetupClient.createTopic(
           bootstrap,
           new NewTopic("register", 1, (short) 1).configs(Map.of("cleanup.policy", "compact")));
-      ServerProcess first = startWriter("a", 0);
+      TestServer first = startWriter("a", 0);
       startWriter("b", 1);
       awaitEntries(0);
       first.kill();
@@ -75,7 +75,7 @@ class SchemaRegistryWorkloadTest {
       String groups =
           testClient.run(ApacheCliTool.GROUPS, bootstrap, "--list").replaceAll("\\s+", " ");
       assertTrue(groups.contains(" keepers Classic sr "), groups);
-      writers.forEach(ServerProcess::kill);
+      writers.forEach(TestServer::kill);
       Map<String, Integer> written = new HashMap<>();
       for (int writer = 0; writer < writers.size(); writer++) {
         entries(writer).forEach(entry -> mergeEntry(written, entry.substring("entered ".length())));
@@ -93,7 +93,7 @@ class SchemaRegistryWorkloadTest {
                   stored.getOrDefault(subject, -1) >= number,
                   () -> subject + " " + number + " is lost: " + stored));
     } finally {
-      writers.forEach(ServerProcess::kill);
+      writers.forEach(TestServer::kill);
       server.close();
     }
   }
@@ -111,13 +111,13 @@ class SchemaRegistryWorkloadTest {
     return testClient.values(bootstrap, "register").getOrDefault(0, List.of());
   }
 
-  private ServerProcess startServer() {
-    return CastellanProcessLauncher.combined(
+  private TestServer startServer() {
+    return CastellanLauncher.combined(
         directory, zooKeeperPort, kafkaPort, BROKER_CONFIG, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
-  private ServerProcess startWriter(String name, int number) throws IOException {
-    ServerProcess writer =
+  private TestServer startWriter(String name, int number) throws IOException {
+    TestServer writer =
         ApacheServerLauncher.startProgram(
             ApacheRelease.KAFKA_4_4_0,
             SchemaRegistryLikeClient.class,

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.ShareConsumerFailoverVerifier;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
@@ -34,11 +34,11 @@ class ShareGroupBrokerCrashTest {
   @Test
   void shareGroupResumesAfterBrokerCrash(@TempDir Path directory) throws Exception {
     Path data = Files.createDirectory(directory.resolve("kafka"));
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(
+    try (TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zookeeper")), zooKeeperPort);
         KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_4_4_0);
-        ServerProcess first = start(data)) {
+        TestServer first = start(data)) {
       CompletableFuture<String> result =
           CompletableFuture.supplyAsync(
               () ->
@@ -53,7 +53,7 @@ class ShareGroupBrokerCrashTest {
       Await.until("the client to kill the broker", Duration.ofMinutes(2), () -> !first.isAlive());
       first.awaitExit();
       first.kill();
-      try (ServerProcess second = start(data)) {
+      try (TestServer second = start(data)) {
         assertEquals("lost: []\ntwice: []\nunwanted: []\n", result.get());
         assertTrue(second.isAlive(), second::output);
         second.stop();
@@ -62,8 +62,8 @@ class ShareGroupBrokerCrashTest {
     }
   }
 
-  private ServerProcess start(Path data) {
-    return CastellanProcessLauncher.kafka(
+  private TestServer start(Path data) {
+    return CastellanLauncher.kafka(
         data,
         port,
         "127.0.0.1:" + zooKeeperPort,

@@ -8,11 +8,11 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
@@ -51,8 +51,8 @@ class ShareGroupCompatTest {
   @Test
   void shareConsumersAndShareGroupToolsWork() throws Exception {
     int port = FreePorts.free();
-    try (ServerProcess server =
-        CastellanProcessLauncher.combined(
+    try (TestServer server =
+        CastellanLauncher.combined(
             directory,
             FreePorts.free(),
             port,
@@ -67,7 +67,7 @@ class ShareGroupCompatTest {
   @FullMatrix
   void apacheKafkaProducesExpectedShareGroupOutput() throws Exception {
     int port = FreePorts.free();
-    try (ServerProcess server =
+    try (TestServer server =
         ApacheServerLauncher.kraft(
             ApacheRelease.KAFKA_4_4_0,
             Files.createDirectory(directory.resolve("apache")),

@@ -6,7 +6,7 @@ import io.castellan.compat.client.ShareGroupDeadLetterPrinter;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.util.List;
@@ -62,8 +62,7 @@ class ShareGroupDeadLetterParityTest {
 
   @Test
   void undeliverableRecordsGoToDeadLetterTopic(@TempDir Path directory) throws Exception {
-    try (SingleBrokerClusterProcesses castellan =
-        SingleBrokerClusterProcesses.castellan(directory, BROKER_CONFIG)) {
+    try (SingleBroker castellan = SingleBroker.castellan(directory, BROKER_CONFIG)) {
       assertEquals(
           EXPECTED_TRANSCRIPT + AUTO_CREATED_TRANSCRIPT,
           abbreviate(ShareGroupDeadLetterPrinter.transcript(castellan.bootstrap(), true)),
@@ -74,8 +73,8 @@ class ShareGroupDeadLetterParityTest {
   @Test
   @FullMatrix
   void apacheKafkaWritesExpectedDeadLetterRecords(@TempDir Path directory) throws Exception {
-    try (SingleBrokerClusterProcesses apache =
-        SingleBrokerClusterProcesses.kraft(
+    try (SingleBroker apache =
+        SingleBroker.kraft(
             ApacheRelease.KAFKA_4_4_0, directory, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
       assertEquals(
           EXPECTED_TRANSCRIPT,

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,12 +37,12 @@ class ShareRedeliveryParityTest {
   @FullMatrix
   void fetchSizesMatchAtTheDefaultDeliveryLimit(@TempDir Path directory) throws Exception {
     try (var apache =
-            SingleBrokerClusterProcesses.kraft(
+            SingleBroker.kraft(
                 ApacheRelease.KAFKA_4_4_0,
                 Files.createDirectory(directory.resolve("apache")),
                 JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
         var castellan =
-            SingleBrokerClusterProcesses.castellan(
+            SingleBroker.castellan(
                 Files.createDirectory(directory.resolve("castellan")),
                 List.of(
                     "share.coordinator.state.topic.replication.factor=1",

@@ -6,7 +6,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.kafka.StreamsHeartbeatResponseRecorder.Member;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.CopartitionGroup;
@@ -33,18 +33,18 @@ class StreamsGroupHeartbeatParityTest {
   @FullMatrix
   void responsesMatchApacheKafka44() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("streams-heartbeats");
-        SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.kraft(
+        SingleBroker apache =
+            SingleBroker.kraft(
                 ApacheRelease.KAFKA_4_4_0,
                 workspace.directory("apache"),
                 JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
-        SingleBrokerClusterProcesses castellan =
-            SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), List.of())) {
+        SingleBroker castellan =
+            SingleBroker.castellan(workspace.directory("castellan"), List.of())) {
       CliTranscriptAssertions.assertEqual("? ", runScenarios(apache), runScenarios(castellan));
     }
   }
 
-  private static String runScenarios(SingleBrokerClusterProcesses servers) throws IOException {
+  private static String runScenarios(SingleBroker servers) throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       ConsumerGroupHeartbeatParityTest.createTopic(connection, "text", 2);
       ConsumerGroupHeartbeatParityTest.createTopic(connection, "more", 3);

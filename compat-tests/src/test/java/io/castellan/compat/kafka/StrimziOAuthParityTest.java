@@ -14,7 +14,7 @@ import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -103,7 +103,7 @@ class StrimziOAuthParityTest {
     Path properties = cluster.writeConfig(1);
     ReadinessProbe ready = ReadinessProbe.kafka(cluster.port(1));
     StringBuilder transcript = new StringBuilder();
-    try (ServerProcess server =
+    try (TestServer server =
         castellan
             ? KafkaServer.CASTELLAN.start(properties, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)
             : ApacheServerLauncher.kafkaWithPlugin(

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -82,21 +82,21 @@ class TransactionErrorsParityTest {
   void transactionErrorsMatchApacheKafka() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("odd-transactions")) {
       if (CompatibilityMatrix.isFull()) {
-        try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.apache(
+        try (SingleBroker apache =
+            SingleBroker.apache(
                 ApacheRelease.KAFKA_3_9_2, workspace.directory("apache"), BROKER_CONFIG)) {
           assertEquals(
               String.join("\n", EXPECTED_RESPONSES), runScenario(apache), "on Apache Kafka");
         }
       }
-      try (SingleBrokerClusterProcesses castellan =
-          SingleBrokerClusterProcesses.castellan(workspace.directory("castellan"), BROKER_CONFIG)) {
+      try (SingleBroker castellan =
+          SingleBroker.castellan(workspace.directory("castellan"), BROKER_CONFIG)) {
         assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan));
       }
     }
   }
 
-  private static String runScenario(SingleBrokerClusterProcesses servers) throws IOException {
+  private static String runScenario(SingleBroker servers) throws IOException {
     RawProtocolTopicCreator.create(servers.kafkaPort(), "t");
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), servers.kafkaPort())) {
       return String.join("\n", new RawTransactionClient(socket).run());

@@ -9,7 +9,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
@@ -54,10 +54,10 @@ class TransactionStateTopicCompatTest {
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2).withSharedClassLoader()) {
       for (String name : TURNS) {
-        try (SingleBrokerClusterProcesses servers =
+        try (SingleBroker servers =
             name.equals("apache")
-                ? SingleBrokerClusterProcesses.apache(release, directory, BROKER_CONFIG)
-                : SingleBrokerClusterProcesses.castellan(directory, BROKER_CONFIG)) {
+                ? SingleBroker.apache(release, directory, BROKER_CONFIG)
+                : SingleBroker.castellan(directory, BROKER_CONFIG)) {
           if (committed.isEmpty()) {
             run(
                 client,
@@ -98,8 +98,7 @@ class TransactionStateTopicCompatTest {
    * Returns the record values that a read_committed consumer sees, and the consumer group's
    * committed offset.
    */
-  private static List<String> list(
-      ApacheCliToolRunner client, SingleBrokerClusterProcesses servers) {
+  private static List<String> list(ApacheCliToolRunner client, SingleBroker servers) {
     return run(
             client,
             PrefixFilteredRecordPrinter.class.getName(),
@@ -117,8 +116,7 @@ class TransactionStateTopicCompatTest {
    * Returns the output of {@code kafka-transactions.sh}, with the durations of open transactions
    * masked.
    */
-  private static String describeTransactions(
-      ApacheCliToolRunner client, SingleBrokerClusterProcesses servers) {
+  private static String describeTransactions(ApacheCliToolRunner client, SingleBroker servers) {
     return Stream.of(
             "list",
             "describe --transactional-id to-be-open",

@@ -7,7 +7,7 @@ import io.castellan.compat.client.TransactionTestDataWriter;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.testing.FullMatrix;
@@ -39,7 +39,7 @@ class TransactionToolsParityTest {
 
   private static final TempServerDirectories WORKSPACE =
       new TempServerDirectories("transaction-tools");
-  private static final List<SingleBrokerClusterProcesses> PAIRS = new ArrayList<>();
+  private static final List<SingleBroker> PAIRS = new ArrayList<>();
 
   @BeforeAll
   static void startBoth() {
@@ -51,12 +51,10 @@ class TransactionToolsParityTest {
             // Check for timed-out transactions only once an hour, so that the open transactions are
             // not aborted even if the tools are slow.
             "transaction.abort.timed.out.transaction.cleanup.interval.ms=3600000");
-    PAIRS.add(
-        SingleBrokerClusterProcesses.apache(
-            ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), lines));
-    PAIRS.add(SingleBrokerClusterProcesses.castellan(WORKSPACE.directory("castellan"), lines));
+    PAIRS.add(SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), lines));
+    PAIRS.add(SingleBroker.castellan(WORKSPACE.directory("castellan"), lines));
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient()) {
-      for (SingleBrokerClusterProcesses pair : PAIRS) {
+      for (SingleBroker pair : PAIRS) {
         testClient.createTopic(pair.bootstrap(), "t", 1);
         testClient.run(TransactionTestDataWriter.class, pair.bootstrap(), "t", "value", "1");
       }
@@ -65,7 +63,7 @@ class TransactionToolsParityTest {
 
   @AfterAll
   static void stopBoth() {
-    PAIRS.forEach(SingleBrokerClusterProcesses::close);
+    PAIRS.forEach(SingleBroker::close);
     WORKSPACE.close();
   }
 
@@ -130,8 +128,7 @@ class TransactionToolsParityTest {
   }
 
   /** Returns each feature's name, minimum version, maximum version and finalized version. */
-  private static List<String> features(
-      KafkaTestSetupClient testClient, SingleBrokerClusterProcesses pair) {
+  private static List<String> features(KafkaTestSetupClient testClient, SingleBroker pair) {
     return testClient
         .run(ApacheCliTool.FEATURES, pair.bootstrap(), "describe")
         .lines()

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -75,8 +75,8 @@ class TransactionV2ParityTest {
   void transactionV2ResponsesMatchApacheKafka44() throws Exception {
     try (TempServerDirectories workspace = new TempServerDirectories("raised-epochs")) {
       if (CompatibilityMatrix.isFull()) {
-        try (SingleBrokerClusterProcesses apache =
-            SingleBrokerClusterProcesses.kraft(
+        try (SingleBroker apache =
+            SingleBroker.kraft(
                 ApacheRelease.KAFKA_4_4_0,
                 workspace.directory("apache"),
                 JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
@@ -84,8 +84,8 @@ class TransactionV2ParityTest {
               String.join("\n", EXPECTED_RESPONSES), runScenario(apache), "on Apache Kafka");
         }
       }
-      try (SingleBrokerClusterProcesses castellan =
-          SingleBrokerClusterProcesses.castellan(
+      try (SingleBroker castellan =
+          SingleBroker.castellan(
               workspace.directory("castellan"),
               List.of("transaction.state.log.num.partitions=5"))) {
         assertEquals(String.join("\n", EXPECTED_RESPONSES), runScenario(castellan));
@@ -93,7 +93,7 @@ class TransactionV2ParityTest {
     }
   }
 
-  private static String runScenario(SingleBrokerClusterProcesses servers) throws IOException {
+  private static String runScenario(SingleBroker servers) throws IOException {
     try (RawKafkaConnection connection = new RawKafkaConnection(servers.kafkaPort())) {
       ConsumerGroupHeartbeatParityTest.createTopic(connection, "t", 2);
       Await.until("a coordinator", TIMEOUT, () -> hasCoordinator(connection));

@@ -6,7 +6,7 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,10 +17,10 @@ import java.util.List;
 /** Runs one release's command-line tools with the options that this release expects. */
 final class VersionAwareKafkaCliRunner {
   private final ApacheCliToolRunner tools;
-  private final SingleBrokerClusterProcesses servers;
+  private final SingleBroker servers;
   private final ApacheRelease release;
 
-  VersionAwareKafkaCliRunner(ApacheCliToolRunner tools, SingleBrokerClusterProcesses servers) {
+  VersionAwareKafkaCliRunner(ApacheCliToolRunner tools, SingleBroker servers) {
     this.tools = tools;
     this.servers = servers;
     this.release = tools.release();

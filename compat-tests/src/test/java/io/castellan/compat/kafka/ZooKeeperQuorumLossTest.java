@@ -6,7 +6,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.zk.ZkEnsemble;
 import io.castellan.testing.CompatibilityMatrix;
@@ -74,11 +74,11 @@ class ZooKeeperQuorumLossTest {
           layout.start(ensemble, majority);
           assertClusterHealthy(cluster, ensemble, "killed");
 
-          List<ServerProcess> paused = majority(ensemble).stream().map(ensemble::server).toList();
+          List<TestServer> paused = majority(ensemble).stream().map(ensemble::server).toList();
           producers.awaitMore(100);
-          paused.forEach(ServerProcess::pause);
+          paused.forEach(TestServer::pause);
           awaitRecordsFor(OUTAGE, producers);
-          paused.forEach(ServerProcess::resume);
+          paused.forEach(TestServer::resume);
           assertClusterHealthy(cluster, ensemble, "stopped");
 
           producers.awaitMore(100);

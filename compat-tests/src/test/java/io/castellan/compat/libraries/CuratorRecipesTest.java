@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.curator.CuratorRecipeRunner;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,19 +28,19 @@ class CuratorRecipesTest {
   private static final ApacheCliToolRunner CLIENT =
       ApacheCliToolRunner.withTestClients(ApacheRelease.CURATOR_5_9_0).withSharedClassLoader();
 
-  private static final List<ServerProcess> SERVERS = new ArrayList<>();
+  private static final List<TestServer> SERVERS = new ArrayList<>();
 
   @BeforeAll
   static void start() {
     SERVERS.add(
-        CastellanProcessLauncher.zooKeeper(
+        CastellanLauncher.zooKeeper(
             WORKSPACE.directory("castellan"), PORT, "extendedTypesEnabled=true"));
   }
 
   @AfterAll
   static void stop() {
     CLIENT.close();
-    SERVERS.forEach(ServerProcess::close);
+    SERVERS.forEach(TestServer::close);
     WORKSPACE.close();
   }
 

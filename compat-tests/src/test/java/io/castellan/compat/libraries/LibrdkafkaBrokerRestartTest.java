@@ -2,10 +2,10 @@ package io.castellan.compat.libraries;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.ThirdParty;
 import java.io.BufferedReader;
@@ -28,8 +28,8 @@ class LibrdkafkaBrokerRestartTest {
   private final int zooKeeperPort = FreePorts.free();
   private final int kafkaPort = FreePorts.free();
 
-  private ServerProcess start(Path directory) {
-    return CastellanProcessLauncher.combined(
+  private TestServer start(Path directory) {
+    return CastellanLauncher.combined(
         directory, zooKeeperPort, kafkaPort, List.of(), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
@@ -43,7 +43,7 @@ class LibrdkafkaBrokerRestartTest {
     ThirdParty.require(
         !python.isEmpty(),
         "librdkafka for Python is not installed (Debian: python3-confluent-kafka)");
-    ServerProcess server = start(directory);
+    TestServer server = start(directory);
     Process producer =
         new ProcessBuilder(
                 python,

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.RecordPrintingConsumer;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.ThirdParty;
@@ -37,13 +37,13 @@ class NonJavaKafkaClientsTest {
   private static final int COUNT = 5;
   private static final TempServerDirectories WORKSPACE =
       new TempServerDirectories("kafka-libraries");
-  private static SingleBrokerClusterProcesses servers;
+  private static SingleBroker servers;
   private static String goProgram = "";
 
   @BeforeAll
   static void start() {
     servers =
-        SingleBrokerClusterProcesses.castellan(
+        SingleBroker.castellan(
             WORKSPACE.directory("castellan"), List.of("transaction.state.log.num.partitions=1"));
   }
 
@@ -143,7 +143,7 @@ class NonJavaKafkaClientsTest {
     }
     String store = WORKSPACE.directory("backups") + " --bootstrap-server " + servers.bootstrap();
     for (String command : List.of("backup --topic copied --to ", "restore --as copy --from ")) {
-      CliToolResult result = CastellanProcessLauncher.tool((command + store).split(" "));
+      CliToolResult result = CastellanLauncher.tool((command + store).split(" "));
       assertEquals(0, result.exitCode(), result::toString);
     }
     String output =

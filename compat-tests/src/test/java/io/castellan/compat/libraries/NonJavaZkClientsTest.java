@@ -3,10 +3,10 @@ package io.castellan.compat.libraries;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
@@ -25,18 +25,18 @@ class NonJavaZkClientsTest {
   private static final int PORT = FreePorts.free();
   private static final String CONNECT = "127.0.0.1:" + PORT;
 
-  private static final List<ServerProcess> SERVERS = new ArrayList<>();
+  private static final List<TestServer> SERVERS = new ArrayList<>();
 
   @BeforeAll
   static void start() {
     SERVERS.add(
-        CastellanProcessLauncher.zooKeeper(
+        CastellanLauncher.zooKeeper(
             WORKSPACE.directory("castellan"), PORT, "extendedTypesEnabled=true"));
   }
 
   @AfterAll
   static void stop() {
-    SERVERS.forEach(ServerProcess::close);
+    SERVERS.forEach(TestServer::close);
     WORKSPACE.close();
   }
 

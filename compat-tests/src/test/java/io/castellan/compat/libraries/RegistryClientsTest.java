@@ -4,8 +4,8 @@ import static io.castellan.compat.libraries.ExternalProgramRunner.nodeLibrary;
 import static io.castellan.compat.libraries.ExternalProgramRunner.script;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.CastellanLauncher;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.RealTimers;
@@ -63,15 +63,15 @@ class RegistryClientsTest {
             Files.createFile(directory.resolve("confluent.records")),
             directory.resolve("kafkajs.records"));
 
-    try (ServerProcess zooKeeper =
-        CastellanProcessLauncher.zooKeeper(
+    try (TestServer zooKeeper =
+        CastellanLauncher.zooKeeper(
             Files.createDirectory(directory.resolve("zk")), zooKeeperPort, "tickTime=500")) {
-      try (ServerProcess first = broker(0);
-          ServerProcess second = broker(1)) {
+      try (TestServer first = broker(0);
+          TestServer second = broker(1)) {
         clients.run(1, url(1), url(0));
       }
-      try (ServerProcess first = broker(0);
-          ServerProcess second = broker(1);
+      try (TestServer first = broker(0);
+          TestServer second = broker(1);
           Admin admin =
               Admin.create(
                   Map.of(
@@ -102,8 +102,8 @@ class RegistryClientsTest {
         .get(0);
   }
 
-  private ServerProcess broker(int id) throws IOException {
-    return CastellanProcessLauncher.kafka(
+  private TestServer broker(int id) throws IOException {
+    return CastellanLauncher.kafka(
         Files.createDirectories(directory.resolve("broker" + id)),
         kafkaPorts[id],
         "127.0.0.1:" + zooKeeperPort,

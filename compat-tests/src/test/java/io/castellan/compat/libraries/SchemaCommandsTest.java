@@ -3,8 +3,8 @@ package io.castellan.compat.libraries;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.CastellanLauncher;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.commandtree.CommandTree;
 import io.castellan.testing.FreePorts;
@@ -41,11 +41,11 @@ class SchemaCommandsTest {
     ThirdParty.require(
         python.isPresent(), "Confluent's serializers are not installed; see .ci/install");
     int zooKeeperPort = FreePorts.free();
-    try (ServerProcess zooKeeper =
-            CastellanProcessLauncher.zooKeeper(
+    try (TestServer zooKeeper =
+            CastellanLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zk")), zooKeeperPort);
-        ServerProcess broker =
-            CastellanProcessLauncher.kafka(
+        TestServer broker =
+            CastellanLauncher.kafka(
                 Files.createDirectory(directory.resolve("broker")),
                 kafkaPort,
                 "127.0.0.1:" + zooKeeperPort,

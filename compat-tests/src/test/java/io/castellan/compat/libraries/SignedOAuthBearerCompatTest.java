@@ -8,12 +8,12 @@ import com.sun.net.httpserver.HttpServer;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.ThirdParty;
 import java.io.IOException;
@@ -56,7 +56,7 @@ class SignedOAuthBearerCompatTest {
   private static PublicJsonWebKey key;
   private static PublicJsonWebKey otherKey;
   private static HttpServer provider;
-  private static ServerProcess server;
+  private static TestServer server;
 
   @BeforeAll
   static void start() throws Exception {
@@ -70,7 +70,7 @@ class SignedOAuthBearerCompatTest {
     String prefix = "listener.name.sasl_plaintext.oauthbearer.";
     String listeners = "SASL_PLAINTEXT://" + BOOTSTRAP + ",PLAINTEXT://127.0.0.1:" + plaintextPort;
     server =
-        CastellanProcessLauncher.combined(
+        CastellanLauncher.combined(
             WORKSPACE.directory("castellan"),
             FreePorts.free(),
             plaintextPort,

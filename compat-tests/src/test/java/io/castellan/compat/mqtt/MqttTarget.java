@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.amqp.ProtocolPlugin;
 import io.castellan.compat.amqp.Vhost;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.ThirdParty;
@@ -26,10 +26,10 @@ final class MqttTarget implements AutoCloseable {
 
   private final int port;
   private final @Nullable Vhost vhost;
-  private final @Nullable ServerProcess mosquitto;
+  private final @Nullable TestServer mosquitto;
   private final List<PacketClient> clients = new ArrayList<>();
 
-  private MqttTarget(int port, @Nullable Vhost vhost, @Nullable ServerProcess mosquitto) {
+  private MqttTarget(int port, @Nullable Vhost vhost, @Nullable TestServer mosquitto) {
     this.port = port;
     this.vhost = vhost;
     this.mosquitto = mosquitto;
@@ -58,8 +58,8 @@ final class MqttTarget implements AutoCloseable {
                 "set_tcp_nodelay true",
                 // The standard makes this optional, and RabbitMQ does it.
                 "queue_qos0_messages true"));
-    ServerProcess process =
-        ServerProcess.start(
+    TestServer process =
+        TestServer.start(
             "mosquitto",
             List.of(MOSQUITTO.toString(), "-c", config.toString()),
             directory,

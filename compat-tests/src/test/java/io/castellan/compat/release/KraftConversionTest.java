@@ -11,7 +11,7 @@ import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;
@@ -54,7 +54,7 @@ class KraftConversionTest {
       throws Exception {
     int zooKeeperPort = FreePorts.free();
     NodeProcesses.Launcher apache = NodeProcesses.launcher(KafkaServer.APACHE_3_9);
-    ServerProcess zooKeeper =
+    TestServer zooKeeper =
         ApacheServerLauncher.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6,
             Files.createDirectory(directory.resolve("zookeeper")),

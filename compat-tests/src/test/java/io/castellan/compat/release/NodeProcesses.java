@@ -5,7 +5,7 @@ import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.Concurrently;
 import io.castellan.compat.harness.JavaCommandBuilder;
@@ -13,7 +13,7 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,13 +33,13 @@ final class NodeProcesses implements AutoCloseable {
 
   /** Starts a server on a server.properties. */
   interface Launcher {
-    ServerProcess start(Path properties, ReadinessProbe ready);
+    TestServer start(Path properties, ReadinessProbe ready);
   }
 
   private final Path directory;
   private final Map<Integer, Integer> ports = new TreeMap<>();
   private final Map<Integer, Integer> controllerPorts = new TreeMap<>();
-  private final Map<Integer, ServerProcess> running = new ConcurrentHashMap<>();
+  private final Map<Integer, TestServer> running = new ConcurrentHashMap<>();
 
   NodeProcesses(Path directory) {
     this.directory = directory;
@@ -144,7 +144,7 @@ final class NodeProcesses implements AutoCloseable {
     List<String> arguments =
         new ArrayList<>(List.of("migrate", "--server-properties", properties(id).toString()));
     arguments.addAll(List.of(options));
-    CliToolResult run = CastellanProcessLauncher.tool(arguments.toArray(String[]::new));
+    CliToolResult run = CastellanLauncher.tool(arguments.toArray(String[]::new));
     assertEquals(0, run.exitCode(), run::toString);
   }
 
@@ -157,6 +157,6 @@ final class NodeProcesses implements AutoCloseable {
 
   @Override
   public void close() {
-    running.values().forEach(ServerProcess::kill);
+    running.values().forEach(TestServer::kill);
   }
 }

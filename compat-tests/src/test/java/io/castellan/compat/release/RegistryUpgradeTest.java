@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
@@ -51,10 +51,10 @@ class RegistryUpgradeTest {
     int round = 0;
     for (boolean releaseLeads : List.of(true, false, true)) {
       String prefix = "r" + round++;
-      try (ServerProcess leader = start(0, release, releaseLeads)) {
+      try (TestServer leader = start(0, release, releaseLeads)) {
         // The first write creates the topic with this node as its only replica.
         register(0, prefix).join();
-        try (ServerProcess other = start(1, release, !releaseLeads)) {
+        try (TestServer other = start(1, release, !releaseLeads)) {
           IntStream.range(0, WRITES)
               .mapToObj(i -> register(i % 2, prefix + "_" + i))
               .toList()
@@ -69,7 +69,7 @@ class RegistryUpgradeTest {
     }
   }
 
-  private ServerProcess start(int node, ReleasedCastellanBuild release, boolean released)
+  private TestServer start(int node, ReleasedCastellanBuild release, boolean released)
       throws IOException {
     Path home = Files.createDirectories(directory.resolve("node" + node));
     int port = FreePorts.free();
@@ -88,7 +88,7 @@ class RegistryUpgradeTest {
                 "castellan.schema.registry.listener=127.0.0.1:" + registryPorts.get(node)));
     List<String> options = List.of("--server-properties", properties.toString());
     ReadinessProbe ready = ReadinessProbe.kafka(port);
-    ServerProcess process =
+    TestServer process =
         released
             ? release.start(home, ready, options)
             : ReleasedCastellanBuild.startCurrent(home, ready, options);

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.release.SingleNode.Layout;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -66,8 +66,7 @@ class ReleaseUpgradeAndRollbackTest {
             "castellan.console.listener=" + console, "castellan.console.history.dir=" + history);
     URL chart = URI.create("http://" + console + "/api/v1/history/live_brokers?range=7d").toURL();
 
-    try (SingleBrokerClusterProcesses current =
-        SingleBrokerClusterProcesses.castellan(directory, config)) {
+    try (SingleBroker current = SingleBroker.castellan(directory, config)) {
       Await.until(
           "the stored samples of " + current.bootstrap() + " in " + chart,
           Duration.ofSeconds(30),

@@ -9,10 +9,10 @@ import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.amqp.Product;
 import io.castellan.compat.amqp.ProtocolPlugin;
 import io.castellan.compat.client.ZnodeTestDataWriter;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.mqtt.MqttContents;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -83,7 +83,7 @@ final class SingleNode implements AutoCloseable {
   private final List<String> arguments = new ArrayList<>();
   private boolean hasAmqp;
   private ReadinessProbe ready;
-  private @Nullable ServerProcess process;
+  private @Nullable TestServer process;
 
   /** Describes a node that stores everything in the subdirectory {@code data}. */
   SingleNode(Path directory, Layout layout) throws IOException {
@@ -184,8 +184,7 @@ final class SingleNode implements AutoCloseable {
     Files.write(directory.resolve("server.properties"), broker);
     // AMQP takes its settings from the environment, so it needs a process.
     if (!hasAmqp && classes.equals(ReleasedCastellanBuild.currentClasses())) {
-      process =
-          CastellanProcessLauncher.run(directory, ready, arguments.subList(1, arguments.size()));
+      process = CastellanLauncher.run(directory, ready, arguments.subList(1, arguments.size()));
       return;
     }
     Map<String, String> environment =

@@ -13,13 +13,13 @@ import io.castellan.compat.amqp.AmqpContents;
 import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.client.TopicTestDataWriter;
 import io.castellan.compat.deployment.ExternalCommand;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.mqtt.MqttContents;
 import io.castellan.compat.release.SingleNode.Layout;
 import io.castellan.compat.tier.TierConfig;
@@ -270,7 +270,7 @@ class StoredDataTest {
     try (SingleNode node = nodeWithServices(directory.resolve("node"), Layout.ZOOKEEPER)) {
       node.start(currentClasses());
       CliToolResult restore =
-          CastellanProcessLauncher.tool(copyCommand("restore", directory, encrypted, node));
+          CastellanLauncher.tool(copyCommand("restore", directory, encrypted, node));
       assertEquals(0, restore.exitCode(), restore::toString);
       assertIterableEquals(stored, readBackedUp(release, node));
     }
@@ -285,15 +285,15 @@ class StoredDataTest {
 
     try (SingleNode node = new SingleNode(directory, Layout.ZOOKEEPER)) {
       node.start(currentClasses());
-      try (ServerProcess second = otherBroker(2, currentClasses(), directory, node);
+      try (TestServer second = otherBroker(2, currentClasses(), directory, node);
           Admin admin = node.kafka.admin()) {
         Await.eventually(() -> assertEquals(stored, dynamicConfigs(admin)));
         EveryBroker.of(node.bootstrap).awaitTopic(STORED);
         String server = "--bootstrap-server=" + node.bootstrap;
-        CliToolResult other = CastellanProcessLauncher.tool("rebalance", server, "--execute");
+        CliToolResult other = CastellanLauncher.tool("rebalance", server, "--execute");
         assertTrue(other.err().contains("drain 2 --execute"), other::toString);
 
-        CliToolResult drain = CastellanProcessLauncher.tool("drain", "2", server, "--execute");
+        CliToolResult drain = CastellanLauncher.tool("drain", "2", server, "--execute");
         assertEquals(0, drain.exitCode(), drain::toString);
         List<String> marks =
             List.of(
@@ -329,7 +329,7 @@ class StoredDataTest {
         if (release.isAtLeast(ReleasedCastellanBuild.FIFTH)) {
           assertEquals(2, node.amqp.http("POST", "definitions", FED_QUEUE).status() / 100);
         }
-        ServerProcess backup =
+        TestServer backup =
             release.startTool(source, copyCommand("backup", source, encrypted, node));
         assertEquals(0, backup.awaitExit(), backup::output);
       }
@@ -382,7 +382,7 @@ class StoredDataTest {
   private String acceptLoss(String... options) {
     List<String> arguments = new ArrayList<>(List.of("accept-loss", "data/logs"));
     arguments.addAll(List.of(options));
-    ServerProcess tool =
+    TestServer tool =
         ReleasedCastellanBuild.launch(currentClasses(), directory, Map.of(), () -> true, arguments);
     assertEquals(0, tool.awaitExit(), tool::output);
     return tool.output();
@@ -415,18 +415,18 @@ class StoredDataTest {
       try (Admin admin = node.kafka.admin()) {
         // This puts the offsets topic on the first broker.
         admin.listConsumerGroupOffsets("readers").all().get();
-        try (ServerProcess third = otherBroker(3, release.classPath(), source, node)) {
+        try (TestServer third = otherBroker(3, release.classPath(), source, node)) {
           EveryBroker.of(node.bootstrap).awaitBrokers(2);
-          ServerProcess drain =
+          TestServer drain =
               release.startTool(
                   source, "drain", "3", "--bootstrap-server=" + node.bootstrap, "--execute");
           assertEquals(0, drain.awaitExit(), drain::output);
         }
-        try (ServerProcess second = otherBroker(2, release.classPath(), source, node)) {
+        try (TestServer second = otherBroker(2, release.classPath(), source, node)) {
           admin.createTopics(List.of(new NewTopic(STORED, Map.of(0, List.of(2))))).all().get();
           TopicTestDataWriter.main(
               new String[] {node.bootstrap, "" + ClusterContents.RECORDS_PER_TOPIC, STORED});
-          try (ServerProcess drain =
+          try (TestServer drain =
               release.startTool(
                   source,
                   "drain",
@@ -445,7 +445,7 @@ class StoredDataTest {
     }
   }
 
-  private static ServerProcess otherBroker(
+  private static TestServer otherBroker(
       int id, List<Path> classes, Path directory, SingleNode first) throws IOException {
     Path home = Files.createDirectory(directory.resolve("broker" + id));
     int port = FreePorts.free();
@@ -461,7 +461,7 @@ class StoredDataTest {
     ReadinessProbe ready = ReadinessProbe.kafka(port);
     String config = home.resolve("server.properties").toString();
     return classes.equals(currentClasses())
-        ? CastellanProcessLauncher.run(home, ready, List.of("--server-properties", config))
+        ? CastellanLauncher.run(home, ready, List.of("--server-properties", config))
         : ReleasedCastellanBuild.launch(
             classes, home, Map.of(), ready, List.of("run", "--server-properties", config));
   }

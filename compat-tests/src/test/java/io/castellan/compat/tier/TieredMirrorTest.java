@@ -2,14 +2,14 @@ package io.castellan.compat.tier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
@@ -71,12 +71,12 @@ class TieredMirrorTest {
       Set<String> committed = fill(source);
       awaitTiered(source);
       String clusters = " --from " + source.bootstrap() + " --to " + target.bootstrap();
-      try (ServerProcess mirror =
-          CastellanProcessLauncher.startTool(
+      try (TestServer mirror =
+          CastellanLauncher.startTool(
               root, ("mirror --replication-factor 2" + clusters).split(" "))) {
         awaitTiered(target);
         CliToolResult promote =
-            CastellanProcessLauncher.tool(("mirror promote --wait 100" + clusters).split(" "));
+            CastellanLauncher.tool(("mirror promote --wait 100" + clusters).split(" "));
         assertEquals(0, promote.exitCode(), promote + mirror.output());
       }
       target.stop(2);

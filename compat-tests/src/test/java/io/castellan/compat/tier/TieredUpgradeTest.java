@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -46,16 +46,16 @@ class TieredUpgradeTest {
 
     try (Clients clients = new Clients("127.0.0.1:" + port)) {
       TieredTopic topic;
-      try (ServerProcess released = release.start(directory, ready, options)) {
+      try (TestServer released = release.start(directory, ready, options)) {
         topic = new TieredTopic(clients, "events", List.of(1));
         uploadMore(topic);
         released.stop();
       }
-      try (ServerProcess current = ReleasedCastellanBuild.startCurrent(directory, ready, options)) {
+      try (TestServer current = ReleasedCastellanBuild.startCurrent(directory, ready, options)) {
         uploadMore(topic);
         current.stop();
       }
-      try (ServerProcess released = release.start(directory, ready, options)) {
+      try (TestServer released = release.start(directory, ready, options)) {
         uploadMore(topic);
         released.stop();
       }

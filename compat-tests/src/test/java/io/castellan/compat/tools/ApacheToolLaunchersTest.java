@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.BinScriptsFixture;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,7 +42,7 @@ class ApacheToolLaunchersTest {
 
   @Test
   void zooKeeperShellsReadTheBrokerRegistration() throws Exception {
-    try (SingleBrokerClusterProcesses servers = startServers("shells")) {
+    try (SingleBroker servers = startServers("shells")) {
       CliToolResult zkCli = run("", "zkCli.sh -server " + servers.connect() + " get /missing");
       assertEquals(1, zkCli.exitCode());
       assertTrue(zkCli.err().contains("Node does not exist: /missing"), zkCli.err());
@@ -56,7 +56,7 @@ class ApacheToolLaunchersTest {
   @Test
   @FullMatrix
   void consoleToolsProduceAndConsumeWithBothLegacyAndCurrentOptions() throws Exception {
-    try (SingleBrokerClusterProcesses servers = startServers("tutorial")) {
+    try (SingleBroker servers = startServers("tutorial")) {
       String zooKeeper = " --topic t --zookeeper " + servers.connect();
       String broker = " --topic t --bootstrap-server " + servers.bootstrap();
       String consume = "kafka-console-consumer.sh --from-beginning --max-messages 2";
@@ -76,8 +76,7 @@ class ApacheToolLaunchersTest {
   @TestFactory
   @FullMatrix
   Stream<DynamicTest> everyToolListedInToolsTxtPrintsItsHelp() throws IOException {
-    return Files.readAllLines(CastellanProcessLauncher.home().resolve("libexec/tools/tools.txt"))
-        .stream()
+    return Files.readAllLines(CastellanLauncher.home().resolve("libexec/tools/tools.txt")).stream()
         .filter(row -> !row.matches("#.*|.* renamed|(kafka-run-class|zkCli|zookeeper-shell).*"))
         .map(row -> List.of(row.split(" +")))
         .map(row -> DynamicTest.dynamicTest(row.get(0) + " " + row.get(1), () -> checkHelp(row)));
@@ -97,9 +96,8 @@ class ApacheToolLaunchersTest {
     options.forEach(option -> assertTrue(help.contains(option), option + " in " + help));
   }
 
-  private static SingleBrokerClusterProcesses startServers(String name) throws IOException {
-    return SingleBrokerClusterProcesses.castellan(
-        Files.createDirectory(dir.resolve(name)), List.of());
+  private static SingleBroker startServers(String name) throws IOException {
+    return SingleBroker.castellan(Files.createDirectory(dir.resolve(name)), List.of());
   }
 
   private static CliToolResult run(String input, String commandLine) throws Exception {

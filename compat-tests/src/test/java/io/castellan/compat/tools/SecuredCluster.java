@@ -2,7 +2,7 @@ package io.castellan.compat.tools;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaServer;
@@ -119,7 +119,7 @@ final class SecuredCluster implements AutoCloseable {
             clientConfig(user, PASSWORD).entrySet().stream().map(Object::toString).toList());
     List<String> line = new ArrayList<>(List.of(arguments));
     line.addAll(List.of("--command-config", config.toString()));
-    return CastellanProcessLauncher.toolInJvm(
+    return CastellanLauncher.toolInJvm(
         line, input, Map.of("XDG_CONFIG_HOME", directory.toString()));
   }
 

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.commandtree.CommandTree;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ZooKeeperModeHealthTest {
   @Test
   void findsTheEnsembleThroughTheBroker(@TempDir Path directory) throws Exception {
-    try (var cluster = SingleBrokerClusterProcesses.apache(directory, List.of("broker.id=5"))) {
+    try (var cluster = SingleBroker.apache(directory, List.of("broker.id=5"))) {
       String brokers = "--bootstrap-server=" + cluster.bootstrap();
       expect(
           0,

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class ApacheAndCastellanZkServers implements AutoCloseable {
   private @Nullable Server apache;
 
   /** One of the servers. Its directory has zoo.cfg and {@code data}. */
-  record Server(ServerProcess process, int port, Path directory) {}
+  record Server(TestServer process, int port, Path directory) {}
 
   /** Gives both servers these additional zoo.cfg lines. */
   ApacheAndCastellanZkServers(String... lines) {
@@ -67,7 +67,7 @@ final class ApacheAndCastellanZkServers implements AutoCloseable {
     int port = FreePorts.free();
     castellan =
         new Server(
-            CastellanProcessLauncher.zooKeeper(directory, port, config(directory), jvmOptions),
+            CastellanLauncher.zooKeeper(directory, port, config(directory), jvmOptions),
             port,
             directory);
   }

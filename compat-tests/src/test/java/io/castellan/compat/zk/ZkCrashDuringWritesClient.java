@@ -1,7 +1,7 @@
 package io.castellan.compat.zk;
 
 import io.castellan.compat.client.ZooKeeperSessionOpener;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -23,7 +23,7 @@ final class ZkCrashDuringWritesClient {
    * Returns the paths of the acknowledged creates. Kills the server after {@code killAfter} of
    * them, unless it exits first.
    */
-  static Set<String> createUntilExit(ServerProcess process, int port, String root, int killAfter)
+  static Set<String> createUntilExit(TestServer process, int port, String root, int killAfter)
       throws Exception {
     ZooKeeper session = ZooKeeperSessionOpener.open("127.0.0.1:" + port);
     ProcessHandle server = ProcessHandle.of(process.pid()).orElseThrow();

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.ZnodeTestDataWriter;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
@@ -93,10 +93,9 @@ class ZkDataDirCompatTest {
   void dataDirRoundTripsBetweenApacheAndCastellan(SnapshotVariant variant, @TempDir Path directory)
       throws Exception {
     String[] lines = variant.lines().toArray(new String[0]);
-    Supplier<ServerProcess> apache =
+    Supplier<TestServer> apache =
         () -> ApacheServerLauncher.zooKeeper(variant.release(), directory, port, lines);
-    Supplier<ServerProcess> castellan =
-        () -> CastellanProcessLauncher.zooKeeper(directory, port, lines);
+    Supplier<TestServer> castellan = () -> CastellanLauncher.zooKeeper(directory, port, lines);
 
     String written = fillAndList(apache, "/first", ZNODES);
     assertEquals(
@@ -129,15 +128,14 @@ class ZkDataDirCompatTest {
       throws Exception {
     String written =
         fillAndList(
-            () -> CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700"),
+            () -> CastellanLauncher.zooKeeper(directory, port, "snapCount=700"),
             "/castellan",
             ZNODES / 5);
     assertEquals(written, list(() -> ApacheServerLauncher.zooKeeper(release, directory, port)));
   }
 
-  private String fillAndList(Supplier<ServerProcess> start, String root, int znodes)
-      throws Exception {
-    try (ServerProcess server = start.get()) {
+  private String fillAndList(Supplier<TestServer> start, String root, int znodes) throws Exception {
+    try (TestServer server = start.get()) {
       ZnodeTestDataWriter.main(new String[] {"127.0.0.1:" + port, root, Integer.toString(znodes)});
       String tree = ZnodeSubtreeReader.dump(port, "/");
       server.stop();
@@ -146,8 +144,8 @@ class ZkDataDirCompatTest {
     }
   }
 
-  private String list(Supplier<ServerProcess> start) throws Exception {
-    try (ServerProcess server = start.get()) {
+  private String list(Supplier<TestServer> start) throws Exception {
+    try (TestServer server = start.get()) {
       String tree = ZnodeSubtreeReader.dump(port, "/");
       server.stop();
       output.append(server.output());

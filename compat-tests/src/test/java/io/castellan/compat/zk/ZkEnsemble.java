@@ -3,12 +3,12 @@ package io.castellan.compat.zk;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.BlackholeProxy;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.Concurrently;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import io.castellan.testing.Await;
@@ -47,7 +47,7 @@ public final class ZkEnsemble implements AutoCloseable {
   private final int voters;
   private final List<Ports> ports = new ArrayList<>();
   private final Set<Integer> withOwnConfig = new HashSet<>();
-  private final Map<Integer, ServerProcess> running = new ConcurrentSkipListMap<>();
+  private final Map<Integer, TestServer> running = new ConcurrentSkipListMap<>();
   private final ZkLinks links = new ZkLinks();
   private boolean proxyEveryLink;
 
@@ -170,7 +170,7 @@ public final class ZkEnsemble implements AutoCloseable {
   }
 
   /** Returns the process of a running server. */
-  public ServerProcess server(int id) {
+  public TestServer server(int id) {
     return Objects.requireNonNull(running.get(id), () -> "server " + id);
   }
 
@@ -205,15 +205,15 @@ public final class ZkEnsemble implements AutoCloseable {
     start(List.of(ids), null);
   }
 
-  private ServerProcess launch(int id, @Nullable ApacheRelease release, Path zooCfg) {
+  private TestServer launch(int id, @Nullable ApacheRelease release, Path zooCfg) {
     return release == null
-        ? CastellanProcessLauncher.zooKeeper(zooCfg, port(id), jvmOptions)
+        ? CastellanLauncher.zooKeeper(zooCfg, port(id), jvmOptions)
         : ApacheServerLauncher.zooKeeper(release, zooCfg, port(id), jvmOptions);
   }
 
-  private ServerProcess launch(int id, @Nullable ApacheRelease release, List<String> config) {
+  private TestServer launch(int id, @Nullable ApacheRelease release, List<String> config) {
     return release == null
-        ? CastellanProcessLauncher.zooKeeper(serverDirectory(id), port(id), config, jvmOptions)
+        ? CastellanLauncher.zooKeeper(serverDirectory(id), port(id), config, jvmOptions)
         : ApacheServerLauncher.zooKeeper(
             release, serverDirectory(id), port(id), config, jvmOptions);
   }
@@ -271,7 +271,7 @@ public final class ZkEnsemble implements AutoCloseable {
 
   /** Kills a server if it is running. */
   public void kill(int id) {
-    ServerProcess server = running.remove(id);
+    TestServer server = running.remove(id);
     if (server != null) {
       server.kill();
     }
@@ -381,7 +381,7 @@ public final class ZkEnsemble implements AutoCloseable {
 
   @Override
   public void close() {
-    running.values().forEach(ServerProcess::kill);
+    running.values().forEach(TestServer::kill);
     running.clear();
     links.close();
   }

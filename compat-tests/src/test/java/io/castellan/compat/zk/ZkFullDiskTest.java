@@ -3,10 +3,10 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.ThirdParty;
@@ -31,8 +31,7 @@ class ZkFullDiskTest {
   void exitsWithErrorAndLosesNoWriteWhenTxnLogCannotGrow(@TempDir Path directory) throws Exception {
     int port = FreePorts.free();
     Set<String> acknowledged;
-    try (ServerProcess server =
-        CastellanProcessLauncher.zooKeeper(directory, port, "preAllocSize=64")) {
+    try (TestServer server = CastellanLauncher.zooKeeper(directory, port, "preAllocSize=64")) {
       limitFileSize(server, 700_000);
       acknowledged = ZkCrashDuringWritesClient.createUntilExit(server, port, ROOT, NEVER);
       assertEquals(1, server.awaitExit());
@@ -48,8 +47,8 @@ class ZkFullDiskTest {
   void logsSnapshotFailureAndKeepsServing(@TempDir Path directory) throws Exception {
     int port = FreePorts.free();
     Set<String> acknowledged;
-    try (ServerProcess server =
-        CastellanProcessLauncher.zooKeeper(directory, port, "preAllocSize=16", "snapCount=300")) {
+    try (TestServer server =
+        CastellanLauncher.zooKeeper(directory, port, "preAllocSize=16", "snapCount=300")) {
       limitFileSize(server, 150_000);
       acknowledged = ZkCrashDuringWritesClient.createUntilExit(server, port, ROOT, 3000);
       server.awaitExit();
@@ -87,7 +86,7 @@ class ZkFullDiskTest {
   }
 
   /** Makes writes beyond the given file size fail, as on a full disk. */
-  private static void limitFileSize(ServerProcess server, int bytes) {
+  private static void limitFileSize(TestServer server, int bytes) {
     try {
       Process limit =
           new ProcessBuilder(
@@ -105,7 +104,7 @@ class ZkFullDiskTest {
   private static Set<String> findLostPaths(Path directory, int port, Set<String> acknowledged)
       throws Exception {
     Set<String> lost = new HashSet<>(acknowledged);
-    try (ServerProcess server = CastellanProcessLauncher.zooKeeper(directory, port)) {
+    try (TestServer server = CastellanLauncher.zooKeeper(directory, port)) {
       ZnodeSubtreeReader.children(port, ROOT).forEach(lost::remove);
       server.stop();
       return lost;

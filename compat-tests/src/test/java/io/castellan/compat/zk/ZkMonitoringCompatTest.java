@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.Recordings;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import io.castellan.testing.Await;
@@ -106,8 +106,8 @@ class ZkMonitoringCompatTest {
         apache.keySet().stream().filter(name -> name.matches("/commands/\\w+")).toList();
     int port = FreePorts.free();
     int adminPort = FreePorts.free();
-    try (ServerProcess server =
-        CastellanProcessLauncher.zooKeeper(directory, port, lines(adminPort, outputVersion))) {
+    try (TestServer server =
+        CastellanLauncher.zooKeeper(directory, port, lines(adminPort, outputVersion))) {
       Map<String, List<String>> castellan = sections(observe(release, port, adminPort, commands));
       assertEquals(apache.keySet(), castellan.keySet());
       apache.forEach(
@@ -121,7 +121,7 @@ class ZkMonitoringCompatTest {
     int port = FreePorts.free();
     int adminPort = FreePorts.free();
     try (TempServerDirectories workspace = new TempServerDirectories("monitoring");
-        ServerProcess server =
+        TestServer server =
             ApacheServerLauncher.zooKeeper(
                 release, workspace.directory("apache"), port, lines(adminPort, outputVersion))) {
       List<String> commands = new ArrayList<>();

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.raw.JuteRequestBytesBuilder;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
@@ -188,7 +188,7 @@ class ZkNullFieldsCompatTest {
           .filter(op -> op.type() == 4 || op.type() == 6)
           .forEach(reads::add);
       List<String> expected;
-      try (ServerProcess apache =
+      try (TestServer apache =
           ApacheServerLauncher.zooKeeper(
               ApacheRelease.ZOOKEEPER_3_9_6,
               directory,
@@ -199,8 +199,8 @@ class ZkNullFieldsCompatTest {
         expected = run(port, List.of(reads));
         apache.stop();
       }
-      try (ServerProcess castellan =
-          CastellanProcessLauncher.zooKeeper(
+      try (TestServer castellan =
+          CastellanLauncher.zooKeeper(
               directory, port, config, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
         assertTrue(
             castellan.output().matches("(?s).*snapshot\\.[1-9a-f][0-9a-f]* zxid=.*"),

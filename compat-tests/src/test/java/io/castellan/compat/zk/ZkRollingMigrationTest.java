@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
@@ -50,7 +50,7 @@ class ZkRollingMigrationTest {
     try (ZkEnsemble ensemble = new ZkEnsemble(directory, 3, 0)) {
       ensemble.start(ensemble.ids(), APACHE_RELEASE);
       ensemble.awaitLeader();
-      try (ServerProcess broker =
+      try (TestServer broker =
               ApacheServerLauncher.kafka(
                   ApacheRelease.KAFKA_3_4_1,
                   ensemble.serverDirectory(0),

@@ -3,10 +3,10 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
@@ -46,8 +46,7 @@ class ZkSigkillDurabilityTest {
 
   private static Set<String> createUntilKilled(Path directory, int port, String root, int killAfter)
       throws Exception {
-    try (ServerProcess server =
-        CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700")) {
+    try (TestServer server = CastellanLauncher.zooKeeper(directory, port, "snapCount=700")) {
       assertTrue(
           server.startTime().compareTo(RESTART_LIMIT) < 0, () -> "start: " + server.startTime());
       Set<String> acknowledged =
@@ -61,8 +60,7 @@ class ZkSigkillDurabilityTest {
   private static Set<String> findLostPaths(
       Path directory, int port, Set<String> acknowledged, List<String> roots) throws Exception {
     Set<String> lost = new HashSet<>(acknowledged);
-    try (ServerProcess server =
-        CastellanProcessLauncher.zooKeeper(directory, port, "snapCount=700")) {
+    try (TestServer server = CastellanLauncher.zooKeeper(directory, port, "snapCount=700")) {
       for (String root : roots) {
         ZnodeSubtreeReader.children(port, root).forEach(lost::remove);
       }

@@ -5,8 +5,8 @@ import io.castellan.compat.amqp.Product;
 import io.castellan.compat.bench.QueueLoad.Shape;
 import io.castellan.compat.deployment.ExternalCommand;
 import io.castellan.compat.harness.PerfTest;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,7 +64,7 @@ final class AmqpBenchmark {
     compare(
         run,
         (node, workspace, figures) -> {
-          ServerProcess server = node.process();
+          TestServer server = node.process();
           figures.put("AMQP start, s", server.startTime().toMillis() / 1e3);
           BenchmarkMain.sleep(SETTLE);
           figures.put(

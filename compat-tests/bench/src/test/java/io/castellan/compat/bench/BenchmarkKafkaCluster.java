@@ -2,9 +2,9 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,10 +23,10 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
   private final List<String> brokerConfig;
   private final TempServerDirectories workspace;
   private final int zooKeeperPort = FreePorts.free();
-  private final ServerProcess zooKeeper;
+  private final TestServer zooKeeper;
   private final List<Integer> ports = new ArrayList<>();
   private final List<Path> directories = new ArrayList<>();
-  private final List<ServerProcess> brokers = new ArrayList<>();
+  private final List<TestServer> brokers = new ArrayList<>();
 
   /**
    * Starts the cluster. Broker 0 starts first and becomes the controller.
@@ -37,8 +37,7 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
     this.apache = apache;
     this.brokerConfig = brokerConfig;
     this.workspace = new TempServerDirectories("bench-" + name);
-    this.zooKeeper =
-        CastellanProcessLauncher.zooKeeper(workspace.directory("zookeeper"), zooKeeperPort);
+    this.zooKeeper = CastellanLauncher.zooKeeper(workspace.directory("zookeeper"), zooKeeperPort);
     for (int id = 0; id < BROKERS; id++) {
       ports.add(FreePorts.free());
       directories.add(workspace.directory("broker-" + id));
@@ -46,7 +45,7 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
     }
   }
 
-  private ServerProcess startBroker(int id) {
+  private TestServer startBroker(int id) {
     List<String> config = new ArrayList<>(brokerConfig);
     config.add("broker.id=" + id);
     String connect = "127.0.0.1:" + zooKeeperPort;
@@ -58,11 +57,11 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
             connect,
             config,
             BenchmarkMain.KAFKA_JVM)
-        : CastellanProcessLauncher.kafka(
+        : CastellanLauncher.kafka(
             directories.get(id), ports.get(id), connect, config.toArray(new String[0]));
   }
 
-  ServerProcess broker(int id) {
+  TestServer broker(int id) {
     return brokers.get(id);
   }
 
@@ -81,13 +80,13 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
    * Returns the brokers' total resident memory, counting shared pages such as the JVM's code once.
    */
   double residentMib() {
-    return brokers.stream().mapToLong(ServerProcess::proportionalBytes).sum() / 1048576.0;
+    return brokers.stream().mapToLong(TestServer::proportionalBytes).sum() / 1048576.0;
   }
 
   @Override
   public void close() {
     // Kill the brokers, because a clean shutdown with many partitions is slow.
-    brokers.forEach(ServerProcess::kill);
+    brokers.forEach(TestServer::kill);
     zooKeeper.close();
     workspace.close();
   }

@@ -2,11 +2,11 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -106,7 +106,7 @@ public final class BenchmarkMain {
     if (System.getProperty("castellan.command") != null) {
       return;
     }
-    String script = CastellanProcessLauncher.home().resolve("bin").resolve("castellan").toString();
+    String script = CastellanLauncher.home().resolve("bin").resolve("castellan").toString();
     try {
       int status = new ProcessBuilder(script, "build").inheritIO().start().waitFor();
       if (status != 0) {
@@ -121,33 +121,33 @@ public final class BenchmarkMain {
     System.setProperty("castellan.command", script);
   }
 
-  static SingleBrokerClusterProcesses startApache(TempServerDirectories workspace) {
+  static SingleBroker startApache(TempServerDirectories workspace) {
     return startApache(workspace.directory("apache"));
   }
 
-  static SingleBrokerClusterProcesses startApache(Path directory) {
-    return SingleBrokerClusterProcesses.apacheInParallel(
+  static SingleBroker startApache(Path directory) {
+    return SingleBroker.apacheInParallel(
         ApacheRelease.KAFKA_3_4_1, directory, List.of(), ZOOKEEPER_JVM, KAFKA_JVM);
   }
 
-  static SingleBrokerClusterProcesses startApacheKraft(Path directory) {
-    return SingleBrokerClusterProcesses.kraft(ApacheRelease.KAFKA_4_4_0, directory, KAFKA_JVM);
+  static SingleBroker startApacheKraft(Path directory) {
+    return SingleBroker.kraft(ApacheRelease.KAFKA_4_4_0, directory, KAFKA_JVM);
   }
 
-  static SingleBrokerClusterProcesses startCastellan(TempServerDirectories workspace) {
+  static SingleBroker startCastellan(TempServerDirectories workspace) {
     return startCastellan(workspace.directory("castellan"));
   }
 
-  static SingleBrokerClusterProcesses startCastellan(Path directory) {
-    return SingleBrokerClusterProcesses.castellan(directory, List.of(), List.of());
+  static SingleBroker startCastellan(Path directory) {
+    return SingleBroker.castellan(directory, List.of(), List.of());
   }
 
   /** Starts a standalone ZooKeeper server. */
-  static ServerProcess startZooKeeper(boolean apache, Path directory, int port) {
+  static TestServer startZooKeeper(boolean apache, Path directory, int port) {
     return apache
         ? ApacheServerLauncher.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6, directory, port, List.of(), ZOOKEEPER_JVM)
-        : CastellanProcessLauncher.zooKeeper(directory, port, List.of(), List.of());
+        : CastellanLauncher.zooKeeper(directory, port, List.of(), List.of());
   }
 
   /** Sleeps for the given duration, leaving the servers idle. */

@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
+import io.castellan.compat.harness.TestServer;
 import java.time.Duration;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * @param name the name used in progress output
  * @param servers the ZooKeeper and Kafka processes, which may be the same process
  */
-record BenchmarkTarget(String name, SingleBrokerClusterProcesses servers) {
+record BenchmarkTarget(String name, SingleBroker servers) {
   /** A broker counts as idle if it uses at most one 10 ms clock tick in this time. */
   private static final Duration IDLE_WINDOW = Duration.ofMillis(100);
 
@@ -58,7 +58,7 @@ record BenchmarkTarget(String name, SingleBrokerClusterProcesses servers) {
     return processes().mapToLong(p -> p.usage().residentBytes()).sum() / 1048576.0;
   }
 
-  private Stream<ServerProcess> processes() {
+  private Stream<TestServer> processes() {
     return Stream.of(servers.zooKeeper(), servers.kafka()).distinct();
   }
 

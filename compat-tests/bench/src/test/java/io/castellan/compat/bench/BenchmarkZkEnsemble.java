@@ -2,10 +2,10 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import io.castellan.testing.Await;
@@ -33,7 +33,7 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
   private final List<String> castellanJvmOptions;
   private final List<Integer> clientPorts = new ArrayList<>();
   private final List<String> config = new ArrayList<>(List.of("initLimit=10", "syncLimit=5"));
-  private final ServerProcess[] servers = new ServerProcess[SERVER_COUNT];
+  private final TestServer[] servers = new TestServer[SERVER_COUNT];
 
   BenchmarkZkEnsemble(boolean apache, TempServerDirectories workspace, String... extraConfig) {
     this(apache, workspace, List.of(), extraConfig);
@@ -84,13 +84,13 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
                 port,
                 configLines,
                 BenchmarkMain.ZOOKEEPER_JVM)
-            : CastellanProcessLauncher.zooKeeper(directory, port, configLines, castellanJvmOptions);
+            : CastellanLauncher.zooKeeper(directory, port, configLines, castellanJvmOptions);
   }
 
   /**
    * Returns the most recently started process of each ZooKeeper server, in order of server index.
    */
-  List<ServerProcess> servers() {
+  List<TestServer> servers() {
     return List.of(servers);
   }
 
@@ -107,7 +107,7 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
 
   /** Kills all servers and restarts them on their existing data, with additional zoo.cfg lines. */
   void restart(String... extraConfig) {
-    for (ServerProcess server : servers) {
+    for (TestServer server : servers) {
       server.kill();
     }
     startAll(extraConfig);
@@ -163,7 +163,7 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
   /** Returns the total CPU time of the three servers. */
   Duration cpu() {
     Duration total = Duration.ZERO;
-    for (ServerProcess server : servers) {
+    for (TestServer server : servers) {
       total = total.plus(server.usage().cpu());
     }
     return total;
@@ -198,7 +198,7 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
 
   @Override
   public void close() {
-    for (ServerProcess server : servers) {
+    for (TestServer server : servers) {
       // Kill the servers, because stopping them gracefully one by one would trigger elections.
       server.kill();
     }

@@ -2,11 +2,11 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.SelfSignedKeyStore;
-import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
@@ -65,7 +65,7 @@ enum BrokerUnderTest {
     int metadataPort = FreePorts.free();
     int clientPort = key == null ? port : FreePorts.free();
     List<String> config = key == null ? List.of() : tlsConfig(key, port, clientPort, metadataPort);
-    ServerProcess zooKeeper =
+    TestServer zooKeeper =
         this == KAFKA_3_4_1
             ? ApacheServerLauncher.zooKeeper(
                 ApacheRelease.ZOOKEEPER_3_9_6,
@@ -74,7 +74,7 @@ enum BrokerUnderTest {
                 List.of(),
                 BenchmarkMain.ZOOKEEPER_JVM)
             : null;
-    ServerProcess broker =
+    TestServer broker =
         switch (this) {
           case KAFKA_3_4_1 ->
               ApacheServerLauncher.kafka(
@@ -93,15 +93,15 @@ enum BrokerUnderTest {
                   config,
                   BenchmarkMain.KAFKA_JVM);
           case CASTELLAN ->
-              CastellanProcessLauncher.combined(
+              CastellanLauncher.combined(
                   directory,
                   metadataPort,
                   port,
                   config,
                   List.of(System.getenv().getOrDefault("CASTELLAN_OPTS", "")));
         };
-    SingleBrokerClusterProcesses servers =
-        new SingleBrokerClusterProcesses(
+    SingleBroker servers =
+        new SingleBroker(
             zooKeeper == null ? broker : zooKeeper, broker, metadataPort, port, broker.startTime());
     return new Running(new BenchmarkTarget(label, servers), clientPort, directory, workspace);
   }

@@ -4,8 +4,8 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class ClusterLoadBenchmark {
                     workspace.directory("cluster"), Voters.STATIC, List.of("min.insync.replicas=2"))
                 .add(Roles.COMBINED, 1, 2, 3)) {
       KraftBenchmark.start(cluster, server);
-      List<ServerProcess> nodes = cluster.brokers().stream().map(cluster::process).toList();
+      List<TestServer> nodes = cluster.brokers().stream().map(cluster::process).toList();
       try (SteadyLoad load = start(cluster, 100)) {
         String label = "cluster, 100 partitions, ";
         figures.put(label + "warm-up CPU s", measure(server, nodes, load, label, figures));
@@ -89,7 +89,7 @@ final class ClusterLoadBenchmark {
   /** Adds the steady figures, and returns the CPU seconds of the warm-up. */
   private static double measure(
       KafkaServer server,
-      List<ServerProcess> nodes,
+      List<TestServer> nodes,
       SteadyLoad load,
       String label,
       Map<String, Double> figures) {

@@ -4,7 +4,7 @@ import io.castellan.compat.client.CatchUpReadBenchmarkClient;
 import io.castellan.compat.client.EndToEndLatencyBenchmarkClient;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -121,11 +121,10 @@ final class ColdReadBenchmark {
     rows.accept(new BenchmarkResult("  in the worst round", apache.worst, castellan.worst));
   }
 
-  private List<RoundResult> runRounds(
-      String name, Function<Path, SingleBrokerClusterProcesses> start) {
+  private List<RoundResult> runRounds(String name, Function<Path, SingleBroker> start) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-cold")) {
       Path directory = workspace.directory(name);
-      try (SingleBrokerClusterProcesses servers = start.apply(directory);
+      try (SingleBroker servers = start.apply(directory);
           ApacheCliToolRunner tail = ApacheCliToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2);
           ApacheCliToolRunner reader = ApacheCliToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2)) {
         BenchmarkTarget target = new BenchmarkTarget(name, servers);
@@ -144,10 +143,7 @@ final class ColdReadBenchmark {
 
   /** Runs all benchmark rounds and returns their results, leaving out the warm-up. */
   private static List<RoundResult> measure(
-      SingleBrokerClusterProcesses servers,
-      ApacheCliToolRunner tail,
-      ApacheCliToolRunner reader,
-      Path directory) {
+      SingleBroker servers, ApacheCliToolRunner tail, ApacheCliToolRunner reader, Path directory) {
     long readerPid = reader.pid();
     List<Long> otherPids = List.of(servers.kafka().pid(), servers.zooKeeper().pid(), tail.pid());
     Path trace = directory.resolve("latencies");
@@ -187,13 +183,11 @@ final class ColdReadBenchmark {
         .toList();
   }
 
-  private static List<Object> latencyClientArguments(
-      SingleBrokerClusterProcesses servers, Path trace) {
+  private static List<Object> latencyClientArguments(SingleBroker servers, Path trace) {
     return List.of(servers.bootstrap(), TOPIC, RATE, ROUNDS * ROUND_SECONDS, 0, "1", trace);
   }
 
-  private static List<Object> readerArguments(
-      SingleBrokerClusterProcesses servers, long[] readsAt) {
+  private static List<Object> readerArguments(SingleBroker servers, long[] readsAt) {
     List<Object> arguments =
         new ArrayList<>(List.of(servers.bootstrap(), TOPIC, RECORDS, MEASURED_SECONDS));
     Arrays.stream(readsAt).forEach(arguments::add);

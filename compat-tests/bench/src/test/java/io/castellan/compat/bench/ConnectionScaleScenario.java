@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ final class ConnectionScaleScenario implements ScaleScenario {
     private final int zooKeeperPort = FreePorts.free();
     private final int kafkaPort = FreePorts.free();
     private final Path directory;
-    private ServerProcess process;
+    private TestServer process;
 
     Server(Path directory) {
       this.directory = directory;
@@ -71,17 +71,17 @@ final class ConnectionScaleScenario implements ScaleScenario {
 
     private void restart() {
       process =
-          CastellanProcessLauncher.combined(
+          CastellanLauncher.combined(
               directory, zooKeeperPort, kafkaPort, List.of(), ScaleBenchmark.jvmOptions(1));
     }
 
     @Override
-    public List<ServerProcess> processes() {
+    public List<TestServer> processes() {
       return List.of(process);
     }
 
     @Override
-    public ServerProcess measuredServer() {
+    public TestServer measuredServer() {
       return process;
     }
 

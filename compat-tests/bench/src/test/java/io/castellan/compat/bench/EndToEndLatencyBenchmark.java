@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -67,9 +67,9 @@ final class EndToEndLatencyBenchmark {
         "loopback baseline, p99 µs", apache.machineP99Micros, castellan.machineP99Micros);
   }
 
-  private TailLatency measureInIsolation(Function<Path, SingleBrokerClusterProcesses> start) {
+  private TailLatency measureInIsolation(Function<Path, SingleBroker> start) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-latency");
-        SingleBrokerClusterProcesses servers = start.apply(workspace.directory("servers"))) {
+        SingleBroker servers = start.apply(workspace.directory("servers"))) {
       return measure(servers.bootstrap(), "1");
     }
   }

@@ -10,9 +10,9 @@ import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
-import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.KafkaRequests;
 import java.nio.file.Path;
@@ -118,7 +118,7 @@ final class KraftBenchmark {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
         KafkaCluster apache = singleNode(workspace, APACHE_4_4);
         KafkaCluster castellan = singleNode(workspace, CASTELLAN);
-        SingleBrokerClusterProcesses zooKeeperMode = BenchmarkMain.startCastellan(workspace)) {
+        SingleBroker zooKeeperMode = BenchmarkMain.startCastellan(workspace)) {
       List<BenchmarkTarget> targets =
           List.of(
               target(APACHE_4_4, apache),
@@ -180,11 +180,10 @@ final class KraftBenchmark {
   }
 
   private static BenchmarkTarget target(KafkaServer server, KafkaCluster cluster) {
-    ServerProcess node = cluster.process(1);
+    TestServer node = cluster.process(1);
     return new BenchmarkTarget(
         server.name(),
-        new SingleBrokerClusterProcesses(
-            node, node, cluster.controllerPort(1), cluster.port(1), node.startTime()));
+        new SingleBroker(node, node, cluster.controllerPort(1), cluster.port(1), node.startTime()));
   }
 
   /** Repeats the request until the controller has committed the topic. */

@@ -4,9 +4,9 @@ import io.castellan.compat.client.ExistsWatchBenchmarkClient;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -80,14 +80,14 @@ final class LargeDataTreeBenchmark {
       Path directory = workspace.directory(apache ? "apache" : "castellan");
       int port = FreePorts.free();
       double bytes;
-      try (ServerProcess server = start(apache, directory, port)) {
+      try (TestServer server = start(apache, directory, port)) {
         long before = LiveHeapMeter.bytes(server);
         loadGenerator.fillLargeTree(address(port), "/tree", NODES);
         bytes = (double) (LiveHeapMeter.bytes(server) - before) / NODES;
       }
       // The first restart replays the transaction log and writes the snapshot that later restarts
       // load.
-      try (ServerProcess server = start(apache, directory, port)) {
+      try (TestServer server = start(apache, directory, port)) {
         Await.until(
             "a snapshot of the data tree from process " + server.pid(),
             SNAPSHOT_TIMEOUT,
@@ -95,7 +95,7 @@ final class LargeDataTreeBenchmark {
       }
       double seconds = Double.MAX_VALUE;
       for (int i = 0; i < RESTARTS; i++) {
-        try (ServerProcess server = start(apache, directory, port)) {
+        try (TestServer server = start(apache, directory, port)) {
           seconds = Math.min(seconds, BenchmarkTarget.seconds(server.startTime()));
         }
       }
@@ -115,7 +115,7 @@ final class LargeDataTreeBenchmark {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-snapshot")) {
       Path directory = workspace.directory(apache ? "apache" : "castellan");
       int port = FreePorts.free();
-      try (ServerProcess server = start(apache, directory, port, SNAP_COUNT)) {
+      try (TestServer server = start(apache, directory, port, SNAP_COUNT)) {
         loadGenerator.fillLargeTree(address(port), "/tree", SNAPSHOT_NODES);
         loadGenerator.timeZnodes(address(port), "set", WARM_UP_WRITES, WRITE_RATE, "/warm-up");
         long before = countLargeSnapshots(directory);
@@ -141,7 +141,7 @@ final class LargeDataTreeBenchmark {
       int port = FreePorts.free();
       // Run the client in its own JVM, because its ZooKeeper session and watches last as long as
       // that JVM.
-      try (ServerProcess server = start(apache, workspace.directory("server"), port);
+      try (TestServer server = start(apache, workspace.directory("server"), port);
           ApacheCliToolRunner client = ApacheCliToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
         long before = LiveHeapMeter.bytes(server);
         BenchmarkLoadGenerator.run(
@@ -151,11 +151,11 @@ final class LargeDataTreeBenchmark {
     }
   }
 
-  private static ServerProcess start(boolean apache, Path directory, int port, String... lines) {
+  private static TestServer start(boolean apache, Path directory, int port, String... lines) {
     return apache
         ? ApacheServerLauncher.zooKeeper(
             ApacheRelease.ZOOKEEPER_3_9_6, directory, port, List.of(lines), HEAP)
-        : CastellanProcessLauncher.zooKeeper(directory, port, List.of(lines), HEAP);
+        : CastellanLauncher.zooKeeper(directory, port, List.of(lines), HEAP);
   }
 
   private static String address(int port) {

@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -11,7 +11,7 @@ public final class LiveHeapMeter {
   private LiveHeapMeter() {}
 
   /** Returns the heap bytes that remain after a full GC, as reported by jcmd. */
-  public static long bytes(ServerProcess server) {
+  public static long bytes(TestServer server) {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     try {
       Process process =

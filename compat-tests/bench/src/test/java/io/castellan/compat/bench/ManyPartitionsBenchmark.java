@@ -1,7 +1,7 @@
 package io.castellan.compat.bench;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -57,9 +57,9 @@ final class ManyPartitionsBenchmark {
         creationSeconds("castellan", BenchmarkMain::startCastellan));
   }
 
-  private double creationSeconds(String name, Function<Path, SingleBrokerClusterProcesses> start) {
+  private double creationSeconds(String name, Function<Path, SingleBroker> start) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-partitions");
-        SingleBrokerClusterProcesses servers = start.apply(workspace.directory(name))) {
+        SingleBroker servers = start.apply(workspace.directory(name))) {
       BenchmarkTarget target = new BenchmarkTarget(name, servers);
       loadGenerator.timeCreation(target, "warm-up", 1);
       return loadGenerator.timeCreation(target, "many", NEW_PARTITIONS);
@@ -79,10 +79,10 @@ final class ManyPartitionsBenchmark {
         restartSeconds("castellan", BenchmarkMain::startCastellan));
   }
 
-  private double restartSeconds(String name, Function<Path, SingleBrokerClusterProcesses> start) {
+  private double restartSeconds(String name, Function<Path, SingleBroker> start) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-restart")) {
       Path directory = workspace.directory(name);
-      try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+      try (SingleBroker servers = start.apply(directory)) {
         BenchmarkTarget target = new BenchmarkTarget(name, servers);
         loadGenerator.timeCreation(target, "large", PARTITIONS);
         int records = (int) (GIB * RECORDS_PER_GIB);
@@ -93,7 +93,7 @@ final class ManyPartitionsBenchmark {
       }
       double seconds = Double.MAX_VALUE;
       for (int i = 1; i <= RESTARTS; i++) {
-        try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+        try (SingleBroker servers = start.apply(directory)) {
           seconds = Math.min(seconds, BenchmarkTarget.seconds(servers.startTime()));
           if (i < RESTARTS) {
             kill(servers);
@@ -110,7 +110,7 @@ final class ManyPartitionsBenchmark {
    * Kills the broker. If ZooKeeper is a separate process, also waits for the broker's session to
    * expire, because Apache Kafka does not start while its old registration exists.
    */
-  static void kill(SingleBrokerClusterProcesses servers) {
+  static void kill(SingleBroker servers) {
     servers.kafka().kill();
     if (servers.zooKeeper() != servers.kafka()) {
       BenchmarkMain.sleep(SESSION_TIMEOUT);
@@ -152,11 +152,11 @@ final class ManyPartitionsBenchmark {
   }
 
   private Footprint measureFootprint(
-      String name, Function<Path, SingleBrokerClusterProcesses> start, int partitions) {
+      String name, Function<Path, SingleBroker> start, int partitions) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-many")) {
       Path directory = workspace.directory(name);
       long before;
-      try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+      try (SingleBroker servers = start.apply(directory)) {
         BenchmarkTarget target = new BenchmarkTarget(name, servers);
         before = LiveHeapMeter.bytes(servers.kafka());
         for (int created = 0; created < partitions; created += NEW_PARTITIONS) {
@@ -164,7 +164,7 @@ final class ManyPartitionsBenchmark {
               target, "many-" + created, Math.min(NEW_PARTITIONS, partitions - created));
         }
       }
-      try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+      try (SingleBroker servers = start.apply(directory)) {
         double seconds =
             BenchmarkTarget.seconds(servers.startTime())
                 + loadGenerator.awaitLeaders(servers.bootstrap(), partitions);

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.ServerProcess;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,8 +62,7 @@ final class MirrorBenchmark {
   }
 
   /** Writes LZ4 batches of text that shrinks to about half, and returns their size. */
-  private static long fill(SingleBrokerClusterProcesses source)
-      throws ExecutionException, InterruptedException {
+  private static long fill(SingleBroker source) throws ExecutionException, InterruptedException {
     Random random = new Random(1);
     List<String> words = random.ints(500).mapToObj(Integer::toHexString).toList();
     byte[] text =
@@ -91,14 +90,11 @@ final class MirrorBenchmark {
   }
 
   private static Map<String, Double> copy(
-      TempServerDirectories workspace,
-      SingleBrokerClusterProcesses source,
-      double gigabytes,
-      boolean original)
+      TempServerDirectories workspace, SingleBroker source, double gigabytes, boolean original)
       throws ExecutionException, InterruptedException {
     try (var target = BenchmarkMain.startCastellan(workspace);
         Admin admin = admin(target);
-        ServerProcess mirror =
+        TestServer mirror =
             original
                 ? mirrorMaker(workspace.directory("mm2"), source, target)
                 : mirror(workspace, source, target, TOPIC)) {
@@ -150,7 +146,7 @@ final class MirrorBenchmark {
         producer.flush();
         records += all.size();
         long startNanos = System.nanoTime();
-        try (ServerProcess mirror = mirror(workspace, source, target, "t.*")) {
+        try (TestServer mirror = mirror(workspace, source, target, "t.*")) {
           awaitRecords(to, all, records);
           figures.put(
               "Mirror 10k: " + start + ", 500 MB, s", (System.nanoTime() - startNanos) / 1e9);
@@ -188,7 +184,7 @@ final class MirrorBenchmark {
         from.alterConsumerGroupOffsets("g" + i, offsets).all().get();
       }
       long startNanos = System.nanoTime();
-      try (ServerProcess mirror = mirror(workspace, source, target, TOPIC)) {
+      try (TestServer mirror = mirror(workspace, source, target, TOPIC)) {
         awaitRecords(to, all, 0);
         List<Double> delaysMs = new ArrayList<>();
         Await.strictly(
@@ -219,12 +215,9 @@ final class MirrorBenchmark {
     }
   }
 
-  private static ServerProcess mirror(
-      TempServerDirectories workspace,
-      SingleBrokerClusterProcesses source,
-      SingleBrokerClusterProcesses target,
-      String topics) {
-    return CastellanProcessLauncher.startTool(
+  private static TestServer mirror(
+      TempServerDirectories workspace, SingleBroker source, SingleBroker target, String topics) {
+    return CastellanLauncher.startTool(
         workspace.directory("mirror"),
         "mirror",
         "--from",
@@ -236,8 +229,7 @@ final class MirrorBenchmark {
   }
 
   /** It has a task for each core, and large batches in the source's codec. */
-  private static ServerProcess mirrorMaker(
-      Path directory, SingleBrokerClusterProcesses source, SingleBrokerClusterProcesses target) {
+  private static TestServer mirrorMaker(Path directory, SingleBroker source, SingleBroker target) {
     List<String> lines =
         new ArrayList<>(
             List.of(
@@ -266,7 +258,7 @@ final class MirrorBenchmark {
     flags.addAll(release.jvmFlags("WARN"));
     List<String> arguments =
         List.of(ApacheServerLauncher.write(directory.resolve("mm2.properties"), lines).toString());
-    return ServerProcess.start(
+    return TestServer.start(
         "MirrorMaker",
         JavaCommandBuilder.command(
             flags, release.classPath(), "org.apache.kafka.connect.mirror.MirrorMaker", arguments),
@@ -311,11 +303,11 @@ final class MirrorBenchmark {
         .sum();
   }
 
-  private static Admin admin(SingleBrokerClusterProcesses cluster) {
+  private static Admin admin(SingleBroker cluster) {
     return Admin.create(Map.of("bootstrap.servers", cluster.bootstrap()));
   }
 
-  private static KafkaProducer<byte[], byte[]> producer(SingleBrokerClusterProcesses cluster) {
+  private static KafkaProducer<byte[], byte[]> producer(SingleBroker cluster) {
     return new KafkaProducer<>(
         Map.<String, Object>of(
             "bootstrap.servers",

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.amqp.Product;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
@@ -67,12 +67,12 @@ final class MqttBenchmark {
   }
 
   private final Server server;
-  private final ServerProcess process;
+  private final TestServer process;
   private final DeviceFleet fleet;
   private final BiConsumer<String, Figure> figures;
 
   private MqttBenchmark(
-      Server server, ServerProcess process, DeviceFleet fleet, BiConsumer<String, Figure> figures) {
+      Server server, TestServer process, DeviceFleet fleet, BiConsumer<String, Figure> figures) {
     this.server = server;
     this.process = process;
     this.fleet = fleet;
@@ -113,7 +113,7 @@ final class MqttBenchmark {
   private static void measure(Server server, boolean clean, BiConsumer<String, Figure> figures)
       throws IOException {
     int port = FreePorts.free();
-    Consumer<ServerProcess> load =
+    Consumer<TestServer> load =
         process -> {
           try (DeviceFleet fleet = new DeviceFleet(port, clean, clean ? FAN_OUT : 1)) {
             new MqttBenchmark(server, process, fleet, figures).run(clean);
@@ -145,7 +145,7 @@ final class MqttBenchmark {
     return AmqpNode.start(product, directory, List.of("rabbitmq_mqtt"), config);
   }
 
-  private static ServerProcess startMosquitto(Path directory, int port) throws IOException {
+  private static TestServer startMosquitto(Path directory, int port) throws IOException {
     Path config =
         Files.write(
             directory.resolve("mosquitto.conf"),
@@ -154,7 +154,7 @@ final class MqttBenchmark {
                 "allow_anonymous true",
                 "set_tcp_nodelay true",
                 "max_queued_messages 0"));
-    return ServerProcess.start(
+    return TestServer.start(
         "mosquitto",
         List.of("mosquitto", "-c", config.toString()),
         directory,

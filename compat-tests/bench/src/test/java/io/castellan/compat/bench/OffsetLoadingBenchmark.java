@@ -3,7 +3,7 @@ package io.castellan.compat.bench;
 import io.castellan.compat.client.GroupCoordinatorLoadBenchmarkClient;
 import io.castellan.compat.client.GroupOffsetTestDataWriter;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,13 +51,11 @@ final class OffsetLoadingBenchmark {
             loadSecondsAfterKill("apache", OffsetLoadingBenchmark::startApache),
             loadSecondsAfterKill(
                 "castellan",
-                directory ->
-                    SingleBrokerClusterProcesses.castellan(
-                        directory, CLEANER_DISABLED, List.of()))));
+                directory -> SingleBroker.castellan(directory, CLEANER_DISABLED, List.of()))));
   }
 
-  private static SingleBrokerClusterProcesses startApache(Path directory) {
-    return SingleBrokerClusterProcesses.apacheInParallel(
+  private static SingleBroker startApache(Path directory) {
+    return SingleBroker.apacheInParallel(
         ApacheRelease.KAFKA_3_4_1,
         directory,
         CLEANER_DISABLED,
@@ -65,32 +63,31 @@ final class OffsetLoadingBenchmark {
         BenchmarkMain.KAFKA_JVM);
   }
 
-  private double loadSeconds(String name, Function<Path, SingleBrokerClusterProcesses> start) {
+  private double loadSeconds(String name, Function<Path, SingleBroker> start) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-offsets")) {
       Path directory = workspace.directory(name);
-      try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+      try (SingleBroker servers = start.apply(directory)) {
         loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
         commitOffsets(servers, 1, GROUPS, 1);
       }
       double baselineSeconds = restartSeconds(directory, start, GROUPS, servers -> {});
-      try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+      try (SingleBroker servers = start.apply(directory)) {
         commitOffsets(servers, PARTITIONS, GROUPS, 1);
       }
       return restartSeconds(directory, start, GROUPS, servers -> {}) - baselineSeconds;
     }
   }
 
-  private double loadSecondsAfterKill(
-      String name, Function<Path, SingleBrokerClusterProcesses> start) {
+  private double loadSecondsAfterKill(String name, Function<Path, SingleBroker> start) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-commits")) {
       Path directory = workspace.directory(name);
-      try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+      try (SingleBroker servers = start.apply(directory)) {
         loadGenerator.timeCreation(new BenchmarkTarget(name, servers), "t", PARTITIONS);
         commitOffsets(servers, PARTITIONS, 1, 1);
         ManyPartitionsBenchmark.kill(servers);
       }
       double baselineSeconds = restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill);
-      try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+      try (SingleBroker servers = start.apply(directory)) {
         commitOffsets(servers, PARTITIONS, 1, COMMITS / PARTITIONS);
         ManyPartitionsBenchmark.kill(servers);
       }
@@ -98,8 +95,7 @@ final class OffsetLoadingBenchmark {
     }
   }
 
-  private void commitOffsets(
-      SingleBrokerClusterProcesses servers, int partitions, int groups, int times) {
+  private void commitOffsets(SingleBroker servers, int partitions, int groups, int times) {
     loadGenerator.runKafkaClient(
         GroupOffsetTestDataWriter.class,
         servers.bootstrap(),
@@ -118,12 +114,12 @@ final class OffsetLoadingBenchmark {
    */
   private double restartSeconds(
       Path directory,
-      Function<Path, SingleBrokerClusterProcesses> start,
+      Function<Path, SingleBroker> start,
       int groups,
-      Consumer<SingleBrokerClusterProcesses> stopServers) {
+      Consumer<SingleBroker> stopServers) {
     double minSeconds = Double.MAX_VALUE;
     for (int i = 0; i < RESTARTS; i++) {
-      try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
+      try (SingleBroker servers = start.apply(directory)) {
         double seconds =
             BenchmarkTarget.seconds(servers.startTime())
                 + Double.parseDouble(

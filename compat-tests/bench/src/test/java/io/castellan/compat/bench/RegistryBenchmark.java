@@ -2,9 +2,9 @@ package io.castellan.compat.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -65,8 +65,8 @@ final class RegistryBenchmark {
     }
   }
 
-  private ServerProcess start(String... lines) {
-    return CastellanProcessLauncher.combined(
+  private TestServer start(String... lines) {
+    return CastellanLauncher.combined(
         directory, zooKeeperPort, kafkaPort, List.of(lines), List.of("-Xmx256m"));
   }
 
@@ -74,7 +74,7 @@ final class RegistryBenchmark {
   @SuppressWarnings("try")
   private void fill(int count) throws ExecutionException, InterruptedException {
     Map<String, Object> client = Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort);
-    try (ServerProcess server = start();
+    try (TestServer server = start();
         Admin admin = Admin.create(client);
         var producer =
             new KafkaProducer<>(client, new StringSerializer(), new StringSerializer())) {
@@ -95,7 +95,7 @@ final class RegistryBenchmark {
   }
 
   private void measure(int count) throws IOException {
-    try (ServerProcess server = start("castellan.schema.registry.listener=127.0.0.1:" + port)) {
+    try (TestServer server = start("castellan.schema.registry.listener=127.0.0.1:" + port)) {
       Await.until(
           "the registry to load",
           Duration.ofSeconds(60),

@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.kafka.RawKafkaConnection;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
@@ -39,12 +39,12 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
   private final int zooKeeperPort = FreePorts.free();
   private final List<Integer> ports = new ArrayList<>();
   private final List<Path> directories = new ArrayList<>();
-  private final ServerProcess[] brokers = new ServerProcess[BROKERS];
-  private final ServerProcess zooKeeper;
+  private final TestServer[] brokers = new TestServer[BROKERS];
+  private final TestServer zooKeeper;
 
   ScaleKafkaCluster() {
     zooKeeper =
-        CastellanProcessLauncher.zooKeeper(
+        CastellanLauncher.zooKeeper(
             workspace.directory("zookeeper"),
             zooKeeperPort,
             List.of(),
@@ -59,7 +59,7 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
   /** Starts a broker on its existing data. */
   void start(int id) {
     brokers[id] =
-        CastellanProcessLauncher.kafka(
+        CastellanLauncher.kafka(
             directories.get(id),
             ports.get(id),
             "127.0.0.1:" + zooKeeperPort,
@@ -71,7 +71,7 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
             ScaleBenchmark.jvmOptions(BROKER_HEAP_GIB));
   }
 
-  ServerProcess broker(int id) {
+  TestServer broker(int id) {
     return brokers[id];
   }
 
@@ -191,7 +191,7 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
   }
 
   @Override
-  public List<ServerProcess> processes() {
+  public List<TestServer> processes() {
     return Stream.concat(Stream.of(zooKeeper), Stream.of(brokers)).toList();
   }
 
@@ -200,7 +200,7 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
    * more than the other broker.
    */
   @Override
-  public ServerProcess measuredServer() throws IOException {
+  public TestServer measuredServer() throws IOException {
     await("a controller", () -> controllerId() >= 0);
     return brokers[controllerId()];
   }
@@ -208,7 +208,7 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
   @Override
   public void close() {
     try (workspace) {
-      processes().stream().filter(ServerProcess::isAlive).forEach(ServerProcess::kill);
+      processes().stream().filter(TestServer::isAlive).forEach(TestServer::kill);
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,10 +25,10 @@ final class ScaleStepMeter {
     /**
      * Returns the most recently started process of each server, even if that process has exited.
      */
-    List<ServerProcess> processes();
+    List<TestServer> processes();
 
     /** Returns the server whose memory is reported. */
-    ServerProcess measuredServer() throws IOException;
+    TestServer measuredServer() throws IOException;
   }
 
   /**
@@ -53,7 +53,7 @@ final class ScaleStepMeter {
     step.run();
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     double cpuSeconds = cpuSeconds(servers) - cpuBefore;
-    ServerProcess server = servers.measuredServer();
+    TestServer server = servers.measuredServer();
     // Read the resident memory first. Measuring the live heap forces a full garbage collection,
     // which may shrink the process.
     long residentBytes = server.usage().residentBytes();
@@ -87,7 +87,7 @@ final class ScaleStepMeter {
             + Long.parseLong(fields[EXITED_CHILDREN_USER_TICKS + 1]);
     return exitedTicks / TICKS_PER_SECOND
         + servers.processes().stream()
-            .filter(ServerProcess::isAlive)
+            .filter(TestServer::isAlive)
             .mapToDouble(server -> BenchmarkTarget.seconds(server.usage().cpu()))
             .sum();
   }

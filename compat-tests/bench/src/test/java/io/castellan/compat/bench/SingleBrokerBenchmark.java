@@ -1,7 +1,7 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -45,9 +45,8 @@ final class SingleBrokerBenchmark implements AutoCloseable {
   SingleBrokerBenchmark(BenchmarkLoadGenerator loadGenerator, Consumer<BenchmarkResult> rows) {
     this.loadGenerator = loadGenerator;
     this.rows = rows;
-    SingleBrokerClusterProcesses older = BenchmarkMain.startApache(workspace);
-    SingleBrokerClusterProcesses newer =
-        BenchmarkMain.startApacheKraft(workspace.directory("4.4.0"));
+    SingleBroker older = BenchmarkMain.startApache(workspace);
+    SingleBroker newer = BenchmarkMain.startApacheKraft(workspace.directory("4.4.0"));
     this.castellan = new BenchmarkTarget("castellan", BenchmarkMain.startCastellan(workspace));
     this.targets =
         List.of(

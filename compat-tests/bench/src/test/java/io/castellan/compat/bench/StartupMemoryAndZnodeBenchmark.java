@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.time.Duration;
 import java.util.List;
@@ -36,8 +36,8 @@ final class StartupMemoryAndZnodeBenchmark {
   /** Runs the selected memory and ZooKeeper phases, all on the same server processes. */
   void measureRunningServers(Set<BenchmarkPhase> phases) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench");
-        SingleBrokerClusterProcesses apacheServers = BenchmarkMain.startApache(workspace);
-        SingleBrokerClusterProcesses castellanServers = BenchmarkMain.startCastellan(workspace)) {
+        SingleBroker apacheServers = BenchmarkMain.startApache(workspace);
+        SingleBroker castellanServers = BenchmarkMain.startCastellan(workspace)) {
       BenchmarkTarget apache = new BenchmarkTarget("apache", apacheServers);
       BenchmarkTarget castellan = new BenchmarkTarget("castellan", castellanServers);
       if (phases.contains(BenchmarkPhase.MEMORY)) {
@@ -69,10 +69,10 @@ final class StartupMemoryAndZnodeBenchmark {
     double castellan = Double.MAX_VALUE;
     for (int i = 0; i < STARTS; i++) {
       try (TempServerDirectories workspace = new TempServerDirectories("bench-start")) {
-        try (SingleBrokerClusterProcesses servers = BenchmarkMain.startApache(workspace)) {
+        try (SingleBroker servers = BenchmarkMain.startApache(workspace)) {
           apache = Math.min(apache, BenchmarkTarget.seconds(servers.startTime()));
         }
-        try (SingleBrokerClusterProcesses servers = BenchmarkMain.startCastellan(workspace)) {
+        try (SingleBroker servers = BenchmarkMain.startCastellan(workspace)) {
           castellan = Math.min(castellan, BenchmarkTarget.seconds(servers.startTime()));
         }
       }

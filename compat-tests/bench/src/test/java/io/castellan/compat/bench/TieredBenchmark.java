@@ -6,8 +6,8 @@ import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.S3FaultProxy;
 import io.castellan.compat.harness.SeaweedServer;
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.tier.TierConfig;
 import io.castellan.testing.Await;
 import java.time.Duration;
@@ -141,7 +141,7 @@ final class TieredBenchmark {
               .all());
     }
 
-    private ServerProcess process() {
+    private TestServer process() {
       return cluster.process(1);
     }
 

@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -17,11 +17,11 @@ record WarmUp(List<Double> cpuSeconds, boolean isSteady) {
   private static final double STEADY_JIT_SHARE = 0.1;
 
   /** Repeats the round, and prints each one's CPU time as progress. */
-  static WarmUp of(String label, List<ServerProcess> servers, Runnable round) {
+  static WarmUp of(String label, List<TestServer> servers, Runnable round) {
     return of(label, servers, STEADY_ROUNDS, round);
   }
 
-  static WarmUp of(String label, List<ServerProcess> servers, int minRounds, Runnable round) {
+  static WarmUp of(String label, List<TestServer> servers, int minRounds, Runnable round) {
     List<Double> cpuSeconds = new ArrayList<>();
     int steady = 0;
     while (cpuSeconds.size()
@@ -47,11 +47,11 @@ record WarmUp(List<Double> cpuSeconds, boolean isSteady) {
     return new WarmUp(cpuSeconds, steady >= STEADY_ROUNDS);
   }
 
-  private static double totalSeconds(List<ServerProcess> servers) {
+  private static double totalSeconds(List<TestServer> servers) {
     return servers.stream().mapToDouble(each -> BenchmarkTarget.seconds(each.usage().cpu())).sum();
   }
 
-  private static double jitSeconds(List<ServerProcess> servers) {
+  private static double jitSeconds(List<TestServer> servers) {
     return servers.stream()
         .mapToDouble(each -> LinuxBenchmarkEnvironment.jitCpuSeconds(each.pid()))
         .sum();

@@ -1,7 +1,7 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -27,7 +27,7 @@ final class WatchFanOutBenchmark {
     int port = FreePorts.free();
     Map<String, Double> figures = new LinkedHashMap<>();
     try (TempServerDirectories workspace = new TempServerDirectories("bench-fanout");
-        ServerProcess server =
+        TestServer server =
             BenchmarkMain.startZooKeeper(apache, workspace.directory("zookeeper"), port);
         RawWatchers watchers = new RawWatchers(port, SESSIONS)) {
       figures.put("last of 300 watch events, new server, ms", medianMs(watchers, FIRST_CHANGES));

@@ -5,7 +5,7 @@ import io.castellan.compat.client.WebConsoleBenchmarkZnodeCreator;
 import io.castellan.compat.client.WebConsoleKafkaDataGenerator;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.FreePorts;
 import java.io.IOException;
@@ -136,9 +136,8 @@ final class WebConsolePageBenchmark {
             "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
             "super.users=User:ANONYMOUS");
     try (TempServerDirectories workspace = new TempServerDirectories("bench-console");
-        SingleBrokerClusterProcesses servers =
-            SingleBrokerClusterProcesses.castellan(
-                workspace.directory("castellan"), config, List.of());
+        SingleBroker servers =
+            SingleBroker.castellan(workspace.directory("castellan"), config, List.of());
         ApacheCliToolRunner zooKeeper =
             ApacheCliToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
       loadGenerator.runKafkaClient(WebConsoleKafkaDataGenerator.class, servers.bootstrap());

@@ -1,7 +1,7 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
 import java.io.IOException;
 import java.util.List;
@@ -88,13 +88,13 @@ final class ZnodeScaleScenario implements ScaleScenario {
     }
 
     @Override
-    public List<ServerProcess> processes() {
+    public List<TestServer> processes() {
       return ensemble.servers();
     }
 
     @Override
-    public ServerProcess measuredServer() {
-      ServerProcess server = processes().get(measured);
+    public TestServer measuredServer() {
+      TestServer server = processes().get(measured);
       return server.isAlive() ? server : processes().get(measured + 1);
     }
   }

@@ -1,7 +1,7 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.FreePorts;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,7 +31,7 @@ final class ZnodeWriteBenchmark {
     String name = apache ? "apache" : "castellan";
     Map<String, Double> figures = new LinkedHashMap<>();
     try (TempServerDirectories workspace = new TempServerDirectories("bench-writes");
-        ServerProcess server =
+        TestServer server =
             BenchmarkMain.startZooKeeper(apache, workspace.directory("zookeeper"), port)) {
       List<Double> p99 = new ArrayList<>();
       WarmUp sequential =

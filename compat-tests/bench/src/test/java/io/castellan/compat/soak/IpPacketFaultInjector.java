@@ -1,7 +1,7 @@
 package io.castellan.compat.soak;
 
 import io.castellan.compat.deployment.ExternalCommand;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -34,14 +34,14 @@ final class IpPacketFaultInjector implements AutoCloseable {
   private final ScheduledExecutorService sender = Executors.newSingleThreadScheduledExecutor();
   private final AtomicLong delayed = new AtomicLong();
   private final AtomicLong dropped = new AtomicLong();
-  private final ServerProcess socat;
+  private final TestServer socat;
 
   /** The delay that is currently added to each relayed packet, or null to drop the packets. */
   private volatile @Nullable Duration delay;
 
   IpPacketFaultInjector(Path directory) throws IOException {
     socat =
-        ServerProcess.start(
+        TestServer.start(
             "socat",
             List.of(
                 "socat",

@@ -2,7 +2,7 @@ package io.castellan.compat.soak;
 
 import io.castellan.compat.bench.LiveHeapMeter;
 import io.castellan.compat.deployment.ExternalCommand;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -49,7 +49,7 @@ enum LeakCheckedResource {
     return slack;
   }
 
-  double measure(ServerProcess node, Path directory) {
+  double measure(TestServer node, Path directory) {
     return switch (this) {
       case RESIDENT_MEMORY -> node.usage().residentBytes() / MIB;
       case LIVE_HEAP -> LiveHeapMeter.bytes(node) / MIB;
@@ -60,7 +60,7 @@ enum LeakCheckedResource {
     };
   }
 
-  private static long directBytes(ServerProcess node) {
+  private static long directBytes(TestServer node) {
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     String summary =
         ExternalCommand.of(jcmd, Long.toString(node.pid()), "VM.native_memory", "summary").output();
@@ -71,7 +71,7 @@ enum LeakCheckedResource {
     return Long.parseLong(other.group(1)) * 1024;
   }
 
-  private static int countProcEntries(ServerProcess node, String directory) {
+  private static int countProcEntries(TestServer node, String directory) {
     return Objects.requireNonNull(new File("/proc/" + node.pid(), directory).list()).length;
   }
 

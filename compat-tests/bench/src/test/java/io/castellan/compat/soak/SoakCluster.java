@@ -1,12 +1,12 @@
 package io.castellan.compat.soak;
 
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.KafkaCluster;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerLogErrorScanner;
-import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.tier.TierConfig;
 import io.castellan.testing.Await;
 import java.io.IOException;
@@ -61,7 +61,7 @@ final class SoakCluster implements AutoCloseable {
   private final List<String> namespaces;
   private final Path keyStore;
   private final Path trustStore;
-  private final Map<Integer, ServerProcess> nodes = new HashMap<>();
+  private final Map<Integer, TestServer> nodes = new HashMap<>();
   private final Admin admin;
 
   /** Starts the nodes, without waiting for them. */
@@ -235,7 +235,7 @@ final class SoakCluster implements AutoCloseable {
     return directory.resolve("node" + id);
   }
 
-  ServerProcess node(int id) {
+  TestServer node(int id) {
     return Objects.requireNonNull(nodes.get(id));
   }
 
@@ -246,8 +246,7 @@ final class SoakCluster implements AutoCloseable {
     String compiler = id == FaultInjector.SURVIVOR ? "" : "-XX:TieredStopAtLevel=1";
     String script =
         System.getProperty(
-            "castellan.command",
-            CastellanProcessLauncher.home().resolve("bin/castellan").toString());
+            "castellan.command", CastellanLauncher.home().resolve("bin/castellan").toString());
     List<String> command =
         new ArrayList<>(List.of("ip", "netns", "exec", namespace(id), script, "run", "--amqp"));
     command.addAll(
@@ -257,7 +256,7 @@ final class SoakCluster implements AutoCloseable {
     }
     nodes.put(
         id,
-        ServerProcess.start(
+        TestServer.start(
             "node " + id,
             command,
             directory(id),
@@ -352,7 +351,7 @@ final class SoakCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    nodes.values().forEach(ServerProcess::kill);
+    nodes.values().forEach(TestServer::kill);
     admin.close(Duration.ZERO);
   }
 }

@@ -30,7 +30,7 @@ import java.util.Map;
  *
  * <p>In {@link MetadataMode KRaft mode}, the ZooKeeper server of a Kafka test is a controller.
  */
-public final class CastellanProcessLauncher {
+public final class CastellanLauncher {
   static final String MAIN_CLASS = "io.castellan.server.Castellan";
 
   private static final String RABBITMQ_MAIN_CLASS = "io.castellan.server.main.RabbitServer";
@@ -39,18 +39,18 @@ public final class CastellanProcessLauncher {
 
   static final boolean USE_APACHE = System.getProperty("castellan.subject", "").equals("stock");
 
-  private CastellanProcessLauncher() {}
+  private CastellanLauncher() {}
 
   /**
    * Starts only the ZooKeeper server, with the same files as {@link
    * ApacheServerLauncher#zooKeeper(ApacheRelease, Path, int, String...)}.
    */
-  public static ServerProcess zooKeeper(Path directory, int port, String... lines) {
+  public static TestServer zooKeeper(Path directory, int port, String... lines) {
     return zooKeeper(directory, port, List.of(lines), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
   /** Starts only the ZooKeeper server, with the given JVM options. */
-  public static ServerProcess zooKeeper(
+  public static TestServer zooKeeper(
       Path directory, int port, List<String> lines, List<String> jvmOptions) {
     if (MetadataMode.isKraft()) {
       return KraftStandIn.controller(directory, port, lines, jvmOptions);
@@ -65,7 +65,7 @@ public final class CastellanProcessLauncher {
   /**
    * Starts only the ZooKeeper server from an existing zoo.cfg, which the server may have rewritten.
    */
-  public static ServerProcess zooKeeper(Path zooCfg, int port, List<String> jvmOptions) {
+  public static TestServer zooKeeper(Path zooCfg, int port, List<String> jvmOptions) {
     if (USE_APACHE) {
       return ApacheServerLauncher.zooKeeper(
           ApacheRelease.ZOOKEEPER_3_9_6, zooCfg, port, jvmOptions);
@@ -79,14 +79,14 @@ public final class CastellanProcessLauncher {
   }
 
   /** Starts only the broker, connected to an external ZooKeeper. */
-  public static ServerProcess kafka(
+  public static TestServer kafka(
       Path directory, int port, String zooKeeperConnect, String... lines) {
     return kafka(
         directory, port, zooKeeperConnect, List.of(lines), JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
   /** Starts only the broker, with the given JVM options. */
-  public static ServerProcess kafka(
+  public static TestServer kafka(
       Path directory,
       int port,
       String zooKeeperConnect,
@@ -113,7 +113,7 @@ public final class CastellanProcessLauncher {
    * Starts ZooKeeper and the broker in one process, using the same directories as the two Apache
    * servers would.
    */
-  public static ServerProcess combined(
+  public static TestServer combined(
       Path directory,
       int zooKeeperPort,
       int kafkaPort,
@@ -135,13 +135,13 @@ public final class CastellanProcessLauncher {
   }
 
   /** Starts {@code castellan run} with options whose paths are absolute. */
-  public static ServerProcess run(Path directory, ReadinessProbe ready, List<String> options) {
+  public static TestServer run(Path directory, ReadinessProbe ready, List<String> options) {
     return start(
         directory, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, options.toArray(String[]::new));
   }
 
   /** Starts a KRaft node in the directory of an existing server.properties. */
-  static ServerProcess kraft(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
+  static TestServer kraft(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
     return start(
         properties.resolveSibling(""),
         ready,
@@ -155,7 +155,7 @@ public final class CastellanProcessLauncher {
    *
    * @param wrapper a command that ends by executing its further arguments
    */
-  public static ServerProcess combinedUnder(
+  public static TestServer combinedUnder(
       List<String> wrapper, Path directory, int kafkaPort, List<String> lines) {
     List<String> arguments = new ArrayList<>(List.of("run"));
     arguments.addAll(writeConfigs(directory, FreePorts.free(), kafkaPort, lines));
@@ -164,7 +164,7 @@ public final class CastellanProcessLauncher {
         JavaCommandBuilder.command(
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, classPath(), MAIN_CLASS, arguments));
     ReadinessProbe ready = ReadinessProbe.kafka(kafkaPort);
-    return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
+    return TestServer.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
         .withLogErrorCheck(ServerLogErrorScanner.of());
   }
 
@@ -176,12 +176,10 @@ public final class CastellanProcessLauncher {
       Path directory, int zooKeeperPort, int kafkaPort, List<String> lines) {
     Path cfg =
         ApacheServerLauncher.zooCfg(
-            SingleBrokerClusterProcesses.subdirectory(directory, "zookeeper"),
-            zooKeeperPort,
-            List.of());
+            SingleBroker.subdirectory(directory, "zookeeper"), zooKeeperPort, List.of());
     Path properties =
         ApacheServerLauncher.serverProperties(
-            SingleBrokerClusterProcesses.subdirectory(directory, "kafka"),
+            SingleBroker.subdirectory(directory, "kafka"),
             kafkaPort,
             "127.0.0.1:" + zooKeeperPort,
             lines);
@@ -200,14 +198,14 @@ public final class CastellanProcessLauncher {
     return home;
   }
 
-  private static ServerProcess start(
+  private static TestServer start(
       Path directory, ReadinessProbe ready, List<String> jvmOptions, String... arguments) {
     List<String> commandLine = new ArrayList<>(List.of("run"));
     commandLine.addAll(List.of(arguments));
     String script = System.getProperty("castellan.command", "");
     if (!script.isEmpty()) {
       commandLine.add(0, script);
-      return ServerProcess.start(
+      return TestServer.start(
               "castellan",
               commandLine,
               directory,
@@ -223,7 +221,7 @@ public final class CastellanProcessLauncher {
     Map<String, String> properties =
         NodePlacement.propertiesInJvm(jvmOptions, commandLine.contains("--server-properties"));
     if (properties != null) {
-      return new ServerProcess(
+      return new TestServer(
               "castellan",
               directory,
               log -> new InJvmNode(List.of(arguments), properties, log),
@@ -235,7 +233,7 @@ public final class CastellanProcessLauncher {
   }
 
   /** Starts Castellan's main class in a new JVM with the given class path. */
-  static ServerProcess start(
+  static TestServer start(
       String classPath,
       Path directory,
       ReadinessProbe ready,
@@ -243,12 +241,12 @@ public final class CastellanProcessLauncher {
       List<String> arguments) {
     List<String> command =
         JavaCommandBuilder.command(flags(jvmOptions), classPath, MAIN_CLASS, arguments);
-    return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
+    return TestServer.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
         .withLogErrorCheck(ServerLogErrorScanner.of());
   }
 
   /** Starts {@code castellan console} on a loopback port. */
-  public static ServerProcess console(Path directory, int port, String... options) {
+  public static TestServer console(Path directory, int port, String... options) {
     List<String> arguments = new ArrayList<>(List.of(options));
     arguments.add("--listener=127.0.0.1:" + port);
     List<String> command =
@@ -257,7 +255,7 @@ public final class CastellanProcessLauncher {
             classPath(),
             "io.castellan.server.main.ConsoleMain",
             arguments);
-    return ServerProcess.start(
+    return TestServer.start(
             "castellan",
             command,
             directory,
@@ -268,7 +266,7 @@ public final class CastellanProcessLauncher {
   }
 
   /** Starts the main class of {@code bin/rabbitmq-server}, which its environment configures. */
-  public static ServerProcess rabbitMqServer(
+  public static TestServer rabbitMqServer(
       Path directory, Map<String, String> environment, ReadinessProbe ready) {
     String script = System.getProperty("castellan.command", "");
     List<String> flags = flags(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
@@ -276,7 +274,7 @@ public final class CastellanProcessLauncher {
         script.isEmpty()
             ? JavaCommandBuilder.command(flags, classPath(), RABBITMQ_MAIN_CLASS, List.of())
             : List.of(Path.of(script).resolveSibling("rabbitmq-server").toString());
-    return ServerProcess.start("castellan", command, directory, environment, ready, START_TIMEOUT)
+    return TestServer.start("castellan", command, directory, environment, ready, START_TIMEOUT)
         .withLogErrorCheck(ServerLogErrorScanner.of());
   }
 
@@ -340,7 +338,7 @@ public final class CastellanProcessLauncher {
   }
 
   /** Starts a command of {@code bin/castellan}, such as {@code mirror}, without waiting for it. */
-  public static ServerProcess startTool(Path directory, String... arguments) {
+  public static TestServer startTool(Path directory, String... arguments) {
     String script = System.getProperty("castellan.command", "");
     List<String> command =
         new ArrayList<>(
@@ -352,8 +350,7 @@ public final class CastellanProcessLauncher {
                     List.of())
                 : List.of(script));
     command.addAll(List.of(arguments));
-    return ServerProcess.start(
-        arguments[0], command, directory, Map.of(), () -> true, START_TIMEOUT);
+    return TestServer.start(arguments[0], command, directory, Map.of(), () -> true, START_TIMEOUT);
   }
 
   /** Returns the Castellan server's class path. */

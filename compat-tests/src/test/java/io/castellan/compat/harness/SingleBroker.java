@@ -12,36 +12,31 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 
 /**
- * A ZooKeeper server and a single broker: two Apache processes, or one Castellan process.
+ * A ZooKeeper server and a single broker: two Apache processes, or one Castellan node.
  *
- * @param zooKeeper the process that serves the ZooKeeper protocol
- * @param kafka the process that serves the Kafka protocol; for Castellan, the same process
+ * @param zooKeeper the server that serves the ZooKeeper protocol
+ * @param kafka the server that serves the Kafka protocol; for Castellan, the same one
  * @param startTime the time from the first process's start until both protocols responded
  */
-public record SingleBrokerClusterProcesses(
-    ServerProcess zooKeeper,
-    ServerProcess kafka,
-    int zooKeeperPort,
-    int kafkaPort,
-    Duration startTime)
+public record SingleBroker(
+    TestServer zooKeeper, TestServer kafka, int zooKeeperPort, int kafkaPort, Duration startTime)
     implements AutoCloseable {
 
   /**
    * Starts Apache ZooKeeper 3.9.6 and Apache Kafka 3.4.1, using any existing data in {@code
    * directory}.
    */
-  public static SingleBrokerClusterProcesses apache(Path directory, List<String> brokerLines) {
+  public static SingleBroker apache(Path directory, List<String> brokerLines) {
     return apache(ApacheRelease.KAFKA_3_4_1, directory, brokerLines);
   }
 
   /** Starts Apache ZooKeeper 3.9.6 and the given Apache Kafka release. */
-  public static SingleBrokerClusterProcesses apache(
-      ApacheRelease kafka, Path directory, List<String> brokerLines) {
+  public static SingleBroker apache(ApacheRelease kafka, Path directory, List<String> brokerLines) {
     return apache(kafka, directory, brokerLines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
   /** Starts the Apache servers with the given JVM options for the broker. */
-  public static SingleBrokerClusterProcesses apache(
+  public static SingleBroker apache(
       ApacheRelease kafka, Path directory, List<String> brokerLines, List<String> jvm) {
     return startApache(
         kafka, directory, brokerLines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, jvm, Runnable::run);
@@ -50,7 +45,7 @@ public record SingleBrokerClusterProcesses(
   /**
    * Starts the Apache servers with the given JVM options, in parallel for the shortest start time.
    */
-  public static SingleBrokerClusterProcesses apacheInParallel(
+  public static SingleBroker apacheInParallel(
       ApacheRelease kafka,
       Path directory,
       List<String> brokerLines,
@@ -67,7 +62,7 @@ public record SingleBrokerClusterProcesses(
    * <p>In {@link MetadataMode KRaft mode}, starts Apache Kafka alone, and 3.9 in place of an older
    * release, because it has both KRaft and the old protocol versions.
    */
-  private static SingleBrokerClusterProcesses startApache(
+  private static SingleBroker startApache(
       ApacheRelease kafkaRelease,
       Path directory,
       List<String> brokerLines,
@@ -85,12 +80,11 @@ public record SingleBrokerClusterProcesses(
               brokerLines);
       KafkaServer server =
           kafkaRelease.isAtLeast(4, 0) ? KafkaServer.APACHE_4_4 : KafkaServer.APACHE_3_9;
-      ServerProcess node = KraftStandIn.combined(server, properties, kafkaPort, kafkaJvm);
-      return new SingleBrokerClusterProcesses(
-          node, node, zooKeeperPort, kafkaPort, node.startTime());
+      TestServer node = KraftStandIn.combined(server, properties, kafkaPort, kafkaJvm);
+      return new SingleBroker(node, node, zooKeeperPort, kafkaPort, node.startTime());
     }
     long startNanos = System.nanoTime();
-    CompletableFuture<ServerProcess> zooKeeperStart =
+    CompletableFuture<TestServer> zooKeeperStart =
         CompletableFuture.supplyAsync(
             () ->
                 ApacheServerLauncher.zooKeeper(
@@ -101,7 +95,7 @@ public record SingleBrokerClusterProcesses(
                     zooKeeperJvm),
             zooKeeperStarter);
     try {
-      ServerProcess kafka =
+      TestServer kafka =
           ApacheServerLauncher.kafka(
               kafkaRelease,
               subdirectory(directory, "kafka"),
@@ -109,7 +103,7 @@ public record SingleBrokerClusterProcesses(
               "127.0.0.1:" + zooKeeperPort,
               brokerLines,
               kafkaJvm);
-      return new SingleBrokerClusterProcesses(
+      return new SingleBroker(
           zooKeeperStart.join(),
           kafka,
           zooKeeperPort,
@@ -125,44 +119,40 @@ public record SingleBrokerClusterProcesses(
    * Starts an Apache Kafka broker in KRaft mode. No ZooKeeper server is started, so the ZooKeeper
    * port must not be used.
    */
-  public static SingleBrokerClusterProcesses kraft(
-      ApacheRelease release, Path directory, List<String> jvm) {
+  public static SingleBroker kraft(ApacheRelease release, Path directory, List<String> jvm) {
     int kafkaPort = FreePorts.free();
     int controllerPort = FreePorts.free();
-    ServerProcess process =
+    TestServer process =
         ApacheServerLauncher.kraft(
             release, subdirectory(directory, "kafka"), kafkaPort, controllerPort, jvm);
-    return new SingleBrokerClusterProcesses(
-        process, process, controllerPort, kafkaPort, process.startTime());
+    return new SingleBroker(process, process, controllerPort, kafkaPort, process.startTime());
   }
 
   /**
    * Starts Castellan with the same config files and directories that the Apache servers would use.
    * With {@code castellan.subject=stock}, starts the Apache servers instead; see {@link
-   * CastellanProcessLauncher}.
+   * CastellanLauncher}.
    */
-  public static SingleBrokerClusterProcesses castellan(Path directory, List<String> brokerLines) {
+  public static SingleBroker castellan(Path directory, List<String> brokerLines) {
     return castellan(directory, brokerLines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
   }
 
   /** Starts Castellan with the given JVM options. */
-  public static SingleBrokerClusterProcesses castellan(
-      Path directory, List<String> brokerLines, List<String> jvm) {
-    if (CastellanProcessLauncher.USE_APACHE && MetadataMode.isZooKeeper()) {
+  public static SingleBroker castellan(Path directory, List<String> brokerLines, List<String> jvm) {
+    if (CastellanLauncher.USE_APACHE && MetadataMode.isZooKeeper()) {
       return startApache(
           ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm, jvm, Runnable::run);
     }
     int zooKeeperPort = FreePorts.free();
     int kafkaPort = FreePorts.free();
-    ServerProcess process =
-        CastellanProcessLauncher.combined(directory, zooKeeperPort, kafkaPort, brokerLines, jvm);
-    return new SingleBrokerClusterProcesses(
-        process, process, zooKeeperPort, kafkaPort, process.startTime());
+    TestServer process =
+        CastellanLauncher.combined(directory, zooKeeperPort, kafkaPort, brokerLines, jvm);
+    return new SingleBroker(process, process, zooKeeperPort, kafkaPort, process.startTime());
   }
 
   /**
-   * Returns the directory for ZooKeeper's or the broker's files. {@link
-   * CastellanProcessLauncher#combined} uses the same layout.
+   * Returns the directory for ZooKeeper's or the broker's files. {@link CastellanLauncher#combined}
+   * uses the same layout.
    */
   static Path subdirectory(Path directory, String component) {
     try {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Its output goes to a file in its directory, and the end of that file is included in failure
  * messages.
  */
-public final class ServerProcess implements AutoCloseable {
+public final class TestServer implements AutoCloseable {
   private static final Duration STOP_TIMEOUT = Await.scaledTimeout(30);
 
   private final String name;
@@ -36,7 +36,7 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @param launch starts the server, which appends its output to the given file
    */
-  ServerProcess(
+  TestServer(
       String name,
       Path directory,
       Function<Path, Execution> launch,
@@ -77,14 +77,14 @@ public final class ServerProcess implements AutoCloseable {
    * @throws IllegalStateException if the server exits or times out first; the message includes the
    *     end of its output
    */
-  public static ServerProcess start(
+  public static TestServer start(
       String name,
       List<String> command,
       Path directory,
       Map<String, String> environment,
       ReadinessProbe ready,
       Duration timeout) {
-    return new ServerProcess(
+    return new TestServer(
         name,
         directory,
         log -> new ChildProcess(command, directory, environment, log),
@@ -98,7 +98,7 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @return this process
    */
-  ServerProcess withLogErrorCheck(ServerLogErrorScanner check) {
+  TestServer withLogErrorCheck(ServerLogErrorScanner check) {
     logErrorCheck = check;
     return this;
   }
