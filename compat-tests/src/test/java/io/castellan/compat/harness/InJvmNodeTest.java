@@ -61,7 +61,7 @@ class InJvmNodeTest {
         assertThrows(
                 IllegalStateException.class,
                 () -> CastellanLauncher.zooKeeper(directory, FreePorts.free(), "tickTime=soon"))
-            .getMessage();
+            .toString();
     assertTrue(failure.contains("ended with 2") && failure.contains("soon"), failure);
   }
 
@@ -83,7 +83,7 @@ class InJvmNodeTest {
     String errors =
         assertThrows(
                 IllegalStateException.class, () -> ServerLogErrorScanner.of().check("node", output))
-            .getMessage();
+            .toString();
     assertTrue(errors.contains("from a pool") && errors.contains("uncaught"), errors);
   }
 
