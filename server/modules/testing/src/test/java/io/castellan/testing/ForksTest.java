@@ -64,7 +64,7 @@ class ForksTest {
     fork.getOutputStream().close();
     assertEquals(0, fork.waitFor());
     String[] cost = Files.readString(directory.resolve("costs")).strip().split(" ", -1);
-    assertEquals("ForksTest$Fork", cost[3]);
+    assertEquals(directory.getFileName() + "/ForksTest$Fork", cost[3]);
     assertTrue(Long.parseLong(cost[1]) >= 1000, cost[1]);
   }
 
