@@ -74,10 +74,15 @@ run_maven() {
 
 # copy_build DIRECTORY
 copy_build() {
-  local version commit=""
   mkdir -p "$1/lib" && cp "$castellan_target"/lib/*.jar "$1/lib/" || return 1
   [ ! -d "$castellan_target/resolver-lib" ] || cp -R "$castellan_target/resolver-lib" "$1/lib/resolver" || return 1
   cp "$castellan_target/castellan-server.jar" "$1/" || return 1
+  write_version "$1"
+}
+
+# write_version DIRECTORY
+write_version() {
+  local version commit=""
   version=$(sed -n '/<artifactId>castellan</,/<version>/s/.*<version>\(.*\)<.*/\1/p' "$CASTELLAN_HOME/pom.xml")
   [ ! -e "$CASTELLAN_HOME/.git" ] || commit=$(git -C "$CASTELLAN_HOME" describe --always --dirty --exclude '*' 2>/dev/null || true)
   printf '%s\n' "$version${commit:+-$commit}" >"$1/version"
@@ -99,19 +104,28 @@ delete_builds_except() {
 build_if_due() {
   local previous="" build checksum
   if find_dist; then
-    sources_differ || return 0
+    if [ ! -e "$castellan_cache/adopted" ] && ! sources_differ; then
+      write_version "$castellan_cache" # The sources may have been committed since.
+      return
+    fi
     previous=$castellan_cache
   fi
   # The time and the checksum are taken first, so that an edit during the build counts as a change.
   build=$castellan_dist/$(date -u +%Y%m%dT%H%M%S)-$$
   mkdir -p "$castellan_dist" && printf '%s\n' "${build##*/}" >"$castellan_dist/next" || return 1
   checksum=$(source_checksum)
-  # Such an edit is older than Maven's jar, so only the first build relies on the jar's time.
+  # Such an edit is older than Maven's jar. So only the first build relies on the jar's time, and the next one replaces it.
   if [ -n "$previous" ] || ! is_packaged; then
     run_maven || return 1
+  else
+    mkdir "$build" && : >"$build/adopted" || return 1
   fi
   copy_build "$build" && printf '%s\n' "$checksum" >"$build/sources" && mv "$castellan_dist/next" "$castellan_dist/current" || return 1
   delete_builds_except "$build" "$previous"
+}
+
+build_if_missing() {
+  find_dist || build_if_due
 }
 
 # Runs its arguments while no other script does so; the lock ends with the process that holds it.
@@ -149,7 +163,7 @@ with_build_lock() {
 # shellcheck disable=SC2034,SC2154 # The variables are shared with castellan-env.sh.
 find_checkout_build() {
   if ! find_dist; then
-    with_build_lock build_if_due && find_dist || exit 1
+    with_build_lock build_if_missing && find_dist || exit 1
   elif sources_differ; then
     say "the sources are newer than this build. Run bin/castellan build to rebuild"
   fi

@@ -73,6 +73,30 @@ class CheckoutBuildTest {
     assertEquals(1, mavenRuns());
   }
 
+  /** A source may have been edited after that run of Maven had compiled it. */
+  @Test
+  void buildReplacesWhatWasTakenFromMaven() throws Exception {
+    shell("../bin/mvn");
+    castellan("run");
+
+    castellan("build");
+    castellan("build");
+
+    assertEquals(2, mavenRuns());
+  }
+
+  @Test
+  void buildNamesTheCommitOfUnchangedSources() throws Exception {
+    castellan("run");
+    Files.createDirectory(home.resolve(".git"));
+    writeProgram("git", "#!/bin/sh\necho 5f46778\n");
+
+    castellan("build");
+
+    assertTrue(castellan("run").out().contains("-5f46778"));
+    assertEquals(1, mavenRuns());
+  }
+
   @Test
   void firstCommandRunsMavenIfItsOutputIsOutdated() throws Exception {
     shell("../bin/mvn");
