@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.ConnectionFactory;
+import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.ReadinessProbe;
@@ -239,7 +240,7 @@ public final class AmqpNode implements AutoCloseable {
     assumeOwned();
     Path bin =
         product == Product.CASTELLAN
-            ? CastellanLauncher.home().resolve("bin")
+            ? BinScriptsFixture.sharedBin()
             : RabbitInstallation.find().orElseThrow().bin();
     List<String> command = new ArrayList<>(List.of(bin.resolve(program).toString()));
     command.addAll(List.of(arguments));

@@ -17,8 +17,8 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.castellan.compat.deployment.ExternalCommand;
+import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.BlackholeProxy;
-import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.server.amqp.importer.ImportOptions;
 import io.castellan.server.cli.CommandRunner;
@@ -483,7 +483,7 @@ class ImportTest {
             "amqps://localhost:" + castellan.tlsPort());
     arguments.addAll(
         0,
-        List.of(CastellanLauncher.home().resolve("bin/castellan").toString(), "import-rabbitmq"));
+        List.of(BinScriptsFixture.sharedBin().resolve("castellan").toString(), "import-rabbitmq"));
     arguments.addAll(List.of("--cacert", SharedNodes.certificates().authorityFile().toString()));
 
     assertSays(

@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CastellanLauncher;
+import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.libraries.ExternalProgramRunner;
 import io.castellan.testing.FullMatrix;
@@ -109,8 +109,7 @@ class ProvisioningTest {
   private static String run(AmqpNode node, int exitCode, String... command) throws Exception {
     Map<String, String> variables = new HashMap<>(node.environment());
     variables.put(
-        "PATH",
-        CastellanLauncher.home().resolve("bin") + File.pathSeparator + System.getenv("PATH"));
+        "PATH", BinScriptsFixture.sharedBin() + File.pathSeparator + System.getenv("PATH"));
     variables.put("LC_ALL", "C.UTF-8");
 
     // Puppet runs the tools with another home directory.

@@ -13,6 +13,7 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A temporary Castellan installation for testing the {@code bin/} scripts. It contains copies of
@@ -21,6 +22,8 @@ import java.util.stream.Stream;
  */
 public final class BinScriptsFixture {
   private static final String BUILD = "tested";
+
+  private static @Nullable Path sharedBin;
 
   private final Path home;
 
@@ -60,6 +63,18 @@ public final class BinScriptsFixture {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Returns the {@code bin} directory of an installation that this JVM's tests share. The
+   * checkout's own scripts may run an earlier build.
+   */
+  public static synchronized Path sharedBin() throws IOException {
+    if (sharedBin == null) {
+      Path target = TestResourceLocator.classes().resolveSibling("");
+      sharedBin = create(Files.createTempDirectory(target, "scripts")).home.resolve("bin");
+    }
+    return sharedBin;
   }
 
   /**
