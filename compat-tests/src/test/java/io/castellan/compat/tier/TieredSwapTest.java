@@ -12,6 +12,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
@@ -24,6 +25,7 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.common.Uuid;
@@ -38,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * server.properties.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("a kill that leaves the files of the cache")
 class TieredSwapTest {
   private static final int CONTROLLER = 3;
 
@@ -120,6 +123,10 @@ class TieredSwapTest {
       if (broker == 1) {
         // It has served remote reads, so Apache finds the files of its cache.
         cluster.kill(broker);
+        Path cache = cluster.directory(broker).resolve("logs/remote-log-index-cache");
+        try (Stream<Path> files = Files.walk(cache)) {
+          assertTrue(files.anyMatch(Files::isRegularFile), "the cache is empty");
+        }
         cluster.start(APACHE_4_4, broker);
       } else {
         cluster.swap(broker, APACHE_4_4);

@@ -166,7 +166,6 @@ class BalanceAccidentsTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void movesToADeadTargetAreCancelled(boolean kraft) throws Exception {
-    CompatibilityMatrix.sample(kraft);
     BalanceSite cluster = grown(kraft);
     Machine target = cluster.spares.get(0);
     BalanceSite.Command run = cluster.run("rebalance --execute --wait=3 " + CRAWL).awaitMoves();
