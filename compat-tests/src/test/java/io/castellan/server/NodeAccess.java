@@ -1,5 +1,6 @@
 package io.castellan.server;
 
+import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.startup.ServerConfig;
 
 /**
@@ -13,7 +14,11 @@ public final class NodeAccess {
     return Node.startEmbedded(config);
   }
 
-  public static void kill(Node node) {
-    node.kill();
+  /** Makes the node's close, even one that has begun, skip the broker's controlled shutdown. */
+  public static void markKilled(Node node) {
+    KafkaBroker broker = node.broker();
+    if (broker != null) {
+      broker.markKilled();
+    }
   }
 }

@@ -1,4 +1,4 @@
-/** Mirrors, backups and restores of clusters under load, as processes. */
+/** Mirrors, backups and restores of clusters under load. */
 @NullMarked
 package io.castellan.compat.copy;
 

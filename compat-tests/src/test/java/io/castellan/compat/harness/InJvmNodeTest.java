@@ -88,6 +88,15 @@ class InJvmNodeTest {
   }
 
   @Test
+  void nodeThatIsLeftRunningIsKilledAndNamed() throws Exception {
+    assumeTrue(NodePlacement.isInJvm());
+    TestServer server = zooKeeper("left", FreePorts.free());
+
+    assertEquals(List.of(directory.resolve("left/server.log")), InJvmNode.killAll());
+    assertFalse(server.isAlive());
+  }
+
+  @Test
   @RealProcesses("the annotation itself")
   void markedTestGetsAProcess() throws Exception {
     try (TestServer server = zooKeeper("marked", FreePorts.free())) {

@@ -1,5 +1,7 @@
 package io.castellan.compat.harness;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.castellan.testing.CompatibilityMatrix;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +19,8 @@ import org.junit.platform.commons.support.AnnotationSupport;
  * Decides whether the running test's Castellan nodes and commands run in its own JVM. They do
  * unless the test is marked {@link RealProcesses}, or a node has JVM options of its own. In the
  * full matrix, and with {@code -Dcastellan.processes=true}, every node is a process.
+ *
+ * <p>A node that a class leaves running is killed, and fails the class.
  *
  * <p>JUnit loads this extension for every test, and runs one test at a time in a JVM. The benchmark
  * runs without JUnit, so its nodes are processes.
@@ -76,8 +80,11 @@ public final class NodePlacement
   }
 
   @Override
-  public void afterAll(ExtensionContext context) {
+  public void afterAll(ExtensionContext context) throws InterruptedException {
     afterEach(context);
+    if (context.getParent().orElseThrow() == context.getRoot()) {
+      assertEquals(List.of(), InJvmNode.killAll(), "The test left these nodes running");
+    }
   }
 
   private static boolean needsProcesses(ExtensionContext context) {

@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The threads of one {@link InJvmNode}. What they log or throw goes to that node's log file.
  *
- * <p>The nodes share a few thread pools, whose threads can outlive the node that started them. Such
- * a thread writes to the files of all running nodes, so that no error escapes the check of the
- * logs.
+ * <p>The nodes share a few thread pools, whose threads write to the file of the node that started
+ * them, and after its end to those of all running nodes. Netty reports a leaked buffer on whichever
+ * thread allocates next, so that report can reach another node's file too.
  */
 final class NodeThreads extends ThreadGroup implements AutoCloseable {
   private static final Set<NodeThreads> RUNNING = ConcurrentHashMap.newKeySet();
@@ -38,6 +38,9 @@ final class NodeThreads extends ThreadGroup implements AutoCloseable {
             if (Thread.currentThread().getThreadGroup() instanceof NodeThreads node) {
               String line = layout.doLayout(event);
               node.write(file -> file.print(line));
+            } else if (event.getFormattedMessage().startsWith("LEAK:")) {
+              String line = layout.doLayout(event);
+              NodeThreads.write(RUNNING, file -> file.print(line));
             }
           }
         };
@@ -70,7 +73,11 @@ final class NodeThreads extends ThreadGroup implements AutoCloseable {
   }
 
   private void write(Consumer<PrintWriter> entry) {
-    for (NodeThreads node : RUNNING.contains(this) ? Set.of(this) : RUNNING) {
+    write(RUNNING.contains(this) ? Set.of(this) : RUNNING, entry);
+  }
+
+  private static void write(Set<NodeThreads> nodes, Consumer<PrintWriter> entry) {
+    for (NodeThreads node : nodes) {
       synchronized (node.log) {
         entry.accept(node.log);
         node.log.flush();
