@@ -998,6 +998,13 @@
         </plugins>
       </build>
     </profile>
+    <!-- Lets .ci/error-prone compile beside a build. -->
+    <profile>
+      <id>checks</id>
+      <build>
+        <directory>${project.basedir}/target/checks</directory>
+      </build>
+    </profile>
     <!-- A module that a change cannot affect; see .ci/select. This must follow the profile ci, whose property it overrides. -->
     <profile>
       <id>unchecked</id>

@@ -31,14 +31,14 @@ class CiScriptTest {
       """;
 
   private static final String INPUTS =
-      "/target/maven-status/maven-compiler-plugin/compile/default-compile/inputFiles.lst";
+      "/target/checks/maven-status/maven-compiler-plugin/compile/default-compile/inputFiles.lst";
 
   @TempDir Path root;
 
   @BeforeEach
   void copyScripts() throws IOException {
     Files.createDirectory(root.resolve(".ci"));
-    for (String name : List.of("run", "report", "compare", "select", "download")) {
+    for (String name : List.of("run", "report", "compare", "select", "download", "error-prone")) {
       Files.copy(Path.of("../.ci", name), root.resolve(".ci/" + name));
     }
     script(".ci/install", "echo install $1 >>calls");
@@ -97,6 +97,15 @@ class CiScriptTest {
   }
 
   @Test
+  void failsIfErrorProneDoesAfterTheTestsHavePassed() throws Exception {
+    script(
+        ".ci/error-prone",
+        "until grep -q BUILD output; do sleep 0.01; done; echo '[ERROR] A.java: [NullAway]'; exit 1");
+    assertEquals(1, run(GOAL + "echo '[INFO] BUILD SUCCESS'"));
+    assertOutput(".*the rest of Error Prone\n.*FAILED\n.*NullAway.\n.*status 1\n");
+  }
+
+  @Test
   void failsIfAParallelStepDoes() throws Exception {
     script(".ci/lint", "exit 3");
     assertEquals(3, run(GOAL));
@@ -118,6 +127,10 @@ class CiScriptTest {
 
     assertEquals(0, shell("cp run/baseline.txt .ci/ && .ci/compare run").waitFor());
     assertOutput(".*OVER BUDGET.*of 4 classes to the baseline: 2.00 as measured, 1.00 scaled\n");
+
+    write("run/jobs", "5000 3000 8 100 1000\n7000 5000 8 600 11000\n");
+    assertEquals(0, shell(".ci/compare run").waitFor());
+    assertOutput(".*is for 2 cores, and this machine has 8\n.*");
   }
 
   @Test
@@ -133,6 +146,7 @@ class CiScriptTest {
     write("target/ci/selection/unchecked" + root.toRealPath() + "/server/modules/a/skip", "");
     assertEquals(0, run(GOAL));
     assertFalse(Files.exists(root.resolve("server/modules/a" + INPUTS)));
+    assertTrue(read("checks").contains("-Pci -Pchecks"));
     assertEquals(6, read("calls").lines().distinct().count(), read("calls"));
   }
 
@@ -147,7 +161,7 @@ class CiScriptTest {
       }
     }
     write(".ci/affected.txt", "# Pages\npaths page-* a/*\nsteps lint-shell\n");
-    write(".gitignore", "target\n/mvn\n/calls\n/output\n");
+    write(".gitignore", "target\n/mvn\n/calls\n/checks\n/output\n");
     write("b/src/test/java/io/castellan/BTest.java", "");
     String history =
         """
@@ -195,7 +209,10 @@ class CiScriptTest {
   }
 
   private Process start(String verify, String arguments) throws IOException {
-    script("mvn", "case $* in *verify*) ;; *) exit ;; esac\n" + verify);
+    script(
+        "mvn",
+        "case $* in *verify*) ;; *test-compile*) exec echo \"$*\" >checks ;; *) exit ;; esac\n"
+            + verify);
     return shell("exec .ci/run " + arguments);
   }
 
