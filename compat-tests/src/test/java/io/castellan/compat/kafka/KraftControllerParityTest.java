@@ -9,6 +9,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.KafkaCluster.Voters;
 import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.Recordings;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * of the controller and the forwarding brokers are Castellan's.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@RealProcesses("a heap that has no room for 100,000 partitions")
 class KraftControllerParityTest {
   private static final ApacheCliToolRunner TOOLS =
       new ApacheCliToolRunner(ApacheRelease.TOOLS_4_4_0).withSharedClassLoader();
