@@ -18,6 +18,6 @@ fi
 
 # Reads the server's answers, whose format the class StatusFile describes. Fails if the server has not written them.
 read_status() {
-  { read -r in_sync && read -r ready && read -r live && read -r verdict && read -r asked_at && read -r heartbeat && read -r was_ready; } \
+  { read -r in_sync && read -r ready && read -r live && read -r verdict_code verdict && read -r asked_at && read -r heartbeat && read -r was_ready; } \
     2>/dev/null <"$status_file" && [[ $asked_at$heartbeat != *[!0-9]* ]]
 }

@@ -49,13 +49,15 @@ class RolloutScriptTest {
           *PATCH*) [[ $* == *resourceVersion???\\"$(<version)\\"* ]] ;;
           *) cat $object; [ ! -e $object.next ] || mv $object.next $object ;;
         esac""");
-    program("castellan-health", "[ $1 = can-stop ] || exit $(<$1); cat verdict; exit $(<answer)");
+    program(
+        "castellan-health",
+        "[ $1 = can-stop ] || exit $(<$1); [ \"$2\" != --code ] || cat code; exit $(<answer)");
     program("date", "cat clock");
     program("sleep", "[ $1 != 2 ] || echo $(($(<clock) + 31)) >clock");
     program("hostname", "[ $1 = --fqdn ] && echo c-2.c.streams.svc.local || echo 192.0.2.10");
     program("getent", "grep -qw ${2%%.*} names && echo $(<address) $2");
     write("address", "192.0.2.10");
-    write("verdict", "");
+    write("code", "");
     write("names", "c-2 kubernetes");
     write("clock", NOW);
     write("token", "secret");
@@ -171,23 +173,24 @@ class RolloutScriptTest {
 
   @ParameterizedTest
   @CsvSource({
-    "5, ready/ready/down deleted/down/ready, no quorum, is not ready",
-    "5, ready/ready/down deleted/down/ready, a-0 would have 1, " + WAITED,
-    "5, ready/down/down deleted/down/ready, no quorum, " + WAITED,
-    "0, ready/down/down deleted, no quorum, is not ready",
-    "3, ready/down/down deleted/ready/ready, no quorum, " + WAITED,
-    "3, ready/ready/down deleted/failing waiting, a-0 would have 1, is not ready",
-    "3, ready/ready/down deleted/down waiting, a-0 would have 1, " + WAITED,
-    "3, ready/failing waiting/down deleted, no quorum, " + WAITED,
+    "5, ready/ready/down deleted/down/ready, unknown, is not ready",
+    "5, ready/ready/down deleted/down/ready, needed, " + WAITED,
+    "5, ready/down/down deleted/down/ready, unknown, " + WAITED,
+    "0, ready/down/down deleted, unknown, is not ready",
+    "3, ready/down/down deleted/ready/ready, unknown, " + WAITED,
+    "3, ready/ready/down deleted/failing waiting, needed, is not ready",
+    "3, ready/ready/down deleted/down waiting, needed, " + WAITED,
+    "3, ready/ready/down deleted/down waiting, no-redundancy, " + WAITED,
+    "3, ready/failing waiting/down deleted, unknown, " + WAITED,
   })
   void brokenServerWaitsForAnotherOnlyIfThatHelps(
-      int voters, String pods, String verdict, String outcome) throws IOException {
+      int voters, String pods, String code, String outcome) throws IOException {
     this.voters = voters;
     String[] states = pods.split("/", -1);
     statefulSet(states.length, "");
     pods(states);
     write("ready", 1);
-    write("verdict", verdict);
+    write("code", code);
     assertStops(outcome);
   }
 

@@ -17,6 +17,7 @@ import io.castellan.server.storage.DurableFileOps;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStoreException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -82,7 +83,7 @@ public final class EnvVarConfigLoader {
   }
 
   private static boolean isAboutStore(ConfigException e) {
-    return String.valueOf(e.getMessage()).matches("(?is).*(key|trust) ?store.*");
+    return e.getCause() instanceof KeyStoreException;
   }
 
   private ServerConfig validate(Map<String, String> environment) {

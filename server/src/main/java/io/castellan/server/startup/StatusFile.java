@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code in sync}, or the reason why not
  *   <li>{@code ready}, or the reason
  *   <li>{@code live}, or the reason
- *   <li>the last {@link StopVerdict}
+ *   <li>the last {@link StopVerdict}: its code, a space and its text
  *   <li>the heartbeat at which that verdict was asked for
  *   <li>the heartbeat, which counts the writes
  *   <li>whether the node has ever been ready
@@ -100,7 +100,7 @@ public final class StatusFile implements AutoCloseable {
             Objects.requireNonNullElse(health.reasonNotInSync(), "in sync"),
             Objects.requireNonNullElse(notReady, "ready"),
             Objects.requireNonNullElse(health.reasonNotLive(), "live"),
-            verdict.text(),
+            verdict.code() + " " + verdict.text(),
             Long.toString(verdictAskedAt),
             Long.toString(++heartbeat),
             Boolean.toString(wasReady));

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.Timer;
+import java.util.TreeSet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -130,6 +131,34 @@ class ArchitectureTest {
             .map(JavaClass::getSimpleName)
             .filter(name -> !name.matches("package-info|Jte.*Generated") && !names.add(name))
             .toList());
+  }
+
+  /** A failure of ours has a type or a code, so that its message may be reworded. */
+  @Test
+  void onlyTheMessagesOfOtherSoftwareAreSearched() throws IOException {
+    List<Path> sources = new ArrayList<>();
+    for (Path file : SourceTreeHygieneTest.FILES) {
+      if (file.toString().matches(".*/src/main/.*\\.java")
+          && !file.toString().contains("/modules/testing/")
+          && Files.readString(file).contains("getMessage()")) {
+        sources.add(file);
+      }
+    }
+    assertEquals(
+        new TreeSet<>(
+            List.of(
+                "AvroSchema", // Avro
+                "ConnectionDiagnosis", // The JDK's TLS
+                "Dialer", // The kernel
+                "FourLetterWordClient", // The kernel
+                "Log4j2File", // Log4j
+                "LogbackFile", // Logback
+                "Mailer", // An SMTP server
+                "ShovelPublisher", // RabbitMQ
+                "StorageException", // The kernel
+                "TlsRenegotiationGuard", // BoringSSL
+                "UsageErrors")), // picocli
+        MessageSearches.in(sources));
   }
 
   @Test

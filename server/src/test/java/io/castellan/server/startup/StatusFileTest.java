@@ -77,6 +77,20 @@ class StatusFileTest implements HealthSource {
   }
 
   @Test
+  void codeOfAVerdictDoesNotDependOnItsReason() throws Exception {
+    try (StatusFile status = StatusFile.start(path, readyFile, this)) {
+      status.writeReadyFile("1\n");
+      assertEquals("0 yes", probe("can-stop", "--code"));
+      verdict = StopVerdict.unknown("a-0 would have 1 replica");
+      assertEquals("1 unknown", probe("can-stop", "--code"));
+      verdict = StopRule.majority(1, List.of(1, 2, 3), List.of(1, 2));
+      assertEquals("1 needed", probe("can-stop", "--code"));
+      verdict = StopRule.majority(1, List.of(1), List.of(1));
+      assertEquals("3 no-redundancy", probe("can-stop", "--code"));
+    }
+  }
+
+  @Test
   @Tag("slow")
   void theFileOfADeadProcessPassesNoProbeWhateverItsTimeAndPid() throws Exception {
     try (StatusFile status = StatusFile.start(path, readyFile, this)) {
@@ -131,12 +145,13 @@ class StatusFileTest implements HealthSource {
     return FileTime.fromMillis(System.currentTimeMillis() + TimeUnit.DAYS.toMillis(1));
   }
 
-  private String probe(String mode) throws Exception {
-    return result(start(mode));
+  private String probe(String... arguments) throws Exception {
+    return result(start(arguments));
   }
 
-  private Process start(String mode) throws IOException {
-    ProcessBuilder script = new ProcessBuilder("../config/docker/bin/castellan-health", mode);
+  private Process start(String... arguments) throws IOException {
+    ProcessBuilder script = new ProcessBuilder("../config/docker/bin/castellan-health");
+    script.command().addAll(List.of(arguments));
     script.environment().put("CASTELLAN_READY_FILE", readyFile.toString());
     return script.redirectErrorStream(true).start();
   }

@@ -33,7 +33,8 @@ public final class StopRule {
             + replicas.size()
             + " replicas in sync, and needs "
             + needed,
-        false);
+        false,
+        true);
   }
 
   /** Checks that a quorum keeps more than half of its voters. */
@@ -55,6 +56,7 @@ public final class StopRule {
             + " of "
             + voters.size()
             + " voters in sync",
+        true,
         true);
   }
 

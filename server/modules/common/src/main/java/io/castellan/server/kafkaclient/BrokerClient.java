@@ -313,8 +313,8 @@ public final class BrokerClient implements KafkaSender {
     connecting = false;
     if (!connected.isSuccess()) {
       failUnsent(
-          Dialer.isRefusal(connected.cause()) ? Kind.CONNECTION_REFUSED : Kind.NO_RESPONSE,
-          withBrokerAddress(BrokerException.UNREACHABLE + connected.cause().getMessage()));
+          Dialer.isRefusal(connected.cause()) ? Kind.CONNECTION_REFUSED : Kind.UNREACHABLE,
+          withBrokerAddress("cannot be reached: " + connected.cause().getMessage()));
       return;
     }
     if (closed) {

@@ -12,6 +12,7 @@ import io.castellan.server.kafkaclient.BrokerException.Kind;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import java.util.ArrayDeque;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -54,7 +55,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
 
   private long renewAfterNanos;
   private String closeReason = "closed the connection";
-  private boolean authenticationFailed;
+  private Kind closeKind = Kind.NO_RESPONSE;
   private int oldestCorrelationId;
 
   BrokerClientConnection(
@@ -197,7 +198,11 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     String reason = cause.getMessage() == null ? cause.toString() : cause.getMessage();
-    authenticationFailed |= cause instanceof SaslLoginException;
+    if (cause instanceof SaslLoginException) {
+      closeKind = Kind.AUTHENTICATION_FAILED;
+    } else if (cause instanceof SslHandshakeTimeoutException) {
+      closeKind = Kind.TIMED_OUT;
+    }
     // Responses arrive in order, so an oversized one belongs to the oldest request.
     PendingBrokerRequest<?> oversized =
         cause instanceof FrameTooLargeException ? inFlight.poll() : null;
@@ -208,9 +213,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
   }
 
   private void failAfterClose(PendingBrokerRequest<?> pending) {
-    pending.fail(
-        authenticationFailed ? Kind.AUTHENTICATION_FAILED : Kind.NO_RESPONSE,
-        client.withBrokerAddress(closeReason));
+    pending.fail(closeKind, client.withBrokerAddress(closeReason));
   }
 
   @Override
@@ -231,12 +234,17 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     if (oldest != null) {
       long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.createdNanos());
       if (waitedMs > config.requestTimeoutMs()) {
-        close(BrokerException.TIMED_OUT + oldest.api() + " for " + waitedMs + " ms");
+        timeOut(oldest.api() + " for " + waitedMs + " ms");
       }
     } else if (session == Session.RENEWING
         && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sessionStartNanos)
             > config.requestTimeoutMs()) {
-      close(BrokerException.TIMED_OUT + ApiKey.SASL_AUTHENTICATE);
+      timeOut(ApiKey.SASL_AUTHENTICATE.toString());
     }
+  }
+
+  private void timeOut(String request) {
+    closeKind = Kind.TIMED_OUT;
+    close("no response to " + request);
   }
 }

@@ -7,13 +7,14 @@ import java.io.IOException;
 public final class BrokerException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  static final String UNREACHABLE = "cannot be reached: ";
-  static final String TIMED_OUT = "no response to ";
-
   /** Why there was no response. */
   public enum Kind {
-    /** The request may still have been executed. */
+    /** The connection has ended. The request may still have been executed. */
     NO_RESPONSE,
+    /** The broker is silent. The request may still be executed. */
+    TIMED_OUT,
+    /** The connection could not be opened, and was not refused either. */
+    UNREACHABLE,
     /** The broker's process is down. */
     CONNECTION_REFUSED,
     AUTHENTICATION_FAILED,
@@ -36,13 +37,6 @@ public final class BrokerException extends IOException {
   @Override
   public String getMessage() {
     return String.valueOf(super.getMessage());
-  }
-
-  /** Returns whether the connection could not be opened or the request has timed out. */
-  boolean isSilence() {
-    return getMessage().contains(UNREACHABLE)
-        || getMessage().contains(TIMED_OUT)
-        || getMessage().contains("handshake timed out");
   }
 
   public Kind kind() {

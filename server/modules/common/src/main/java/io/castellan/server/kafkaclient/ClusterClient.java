@@ -348,7 +348,8 @@ public final class ClusterClient implements AutoCloseable {
   private String advice(BrokerException failure, HostPort address) {
     if (diagnosis != null
         && responders.isEmpty()
-        && failure.getMessage().contains(BrokerException.TIMED_OUT + ApiKey.API_VERSIONS)) {
+        && failure.kind() == BrokerException.Kind.TIMED_OUT
+        && failure.api() == ApiKey.API_VERSIONS) {
       return " Check that this is a broker's port, and that the broker has finished starting.";
     }
     boolean suspect =

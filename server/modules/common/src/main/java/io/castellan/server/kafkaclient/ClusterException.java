@@ -35,7 +35,8 @@ public final class ClusterException extends RuntimeException {
     String broker = address.host() + ":" + address.port();
     String api = failure.api().displayName();
     return switch (failure.kind()) {
-      case NO_RESPONSE -> unavailable("No response from the " + failure.getMessage() + ".");
+      case NO_RESPONSE, TIMED_OUT, UNREACHABLE ->
+          unavailable("No response from the " + failure.getMessage() + ".");
       case CONNECTION_REFUSED ->
           unavailable("No response from the broker at " + broker + ": connection refused.");
       case AUTHENTICATION_FAILED ->
@@ -56,13 +57,18 @@ public final class ClusterException extends RuntimeException {
     };
   }
 
+  /** Returns the failure for a response's code. The arguments are those of {@link #describe}. */
+  public static ClusterException of(short errorCode, @Nullable String message, String attempt) {
+    return new ClusterException(
+        ErrorCode.forCode(errorCode), describe(errorCode, message, attempt));
+  }
+
   /**
    * Throws unless a response's code means success. The arguments are those of {@link #describe}.
    */
   public static void check(short errorCode, @Nullable String message, String attempt) {
     if (errorCode != ErrorCode.NONE.code()) {
-      throw new ClusterException(
-          ErrorCode.forCode(errorCode), describe(errorCode, message, attempt));
+      throw of(errorCode, message, attempt);
     }
   }
 
@@ -87,9 +93,9 @@ public final class ClusterException extends RuntimeException {
     return "Cannot " + attempt + ": " + reason + " (" + error.name() + ").";
   }
 
-  /** Returns whether a sentence from {@link #describe} is that of an authorization failure. */
-  public static boolean describesDenial(String sentence) {
-    return sentence.endsWith("_AUTHORIZATION_FAILED).");
+  /** Returns whether the cluster's ACLs have refused the call. */
+  public boolean isDenial() {
+    return isAuthorizationFailure(error);
   }
 
   public static boolean isAuthorizationFailure(ErrorCode error) {

@@ -53,7 +53,7 @@ final class ConnectionDiagnosis {
 
   private @Nullable String explain(ClusterException e, HostPort address)
       throws InterruptedException {
-    if (!(e.getCause() instanceof BrokerException failure) || failure.isSilence()) {
+    if (!(e.getCause() instanceof BrokerException failure)) {
       return null;
     }
     return switch (failure.kind()) {
@@ -69,7 +69,7 @@ final class ConnectionDiagnosis {
               : null;
       // Another protocol's answer looks like the length of a huge response.
       case NO_RESPONSE, RESPONSE_TOO_LARGE -> mismatch(address);
-      case CONNECTION_REFUSED, INVALID_REQUEST -> null;
+      case CONNECTION_REFUSED, UNREACHABLE, TIMED_OUT, INVALID_REQUEST -> null;
     };
   }
 

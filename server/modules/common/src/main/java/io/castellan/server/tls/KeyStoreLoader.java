@@ -30,7 +30,7 @@ import javax.security.auth.x500.X500Principal;
 
 /**
  * Loads key stores and trust stores. Every problem is reported as a {@link ConfigException} that
- * names the config key and the file.
+ * names the config key and the file, and whose cause is a {@link KeyStoreException}.
  */
 final class KeyStoreLoader {
   private static final String PEM = "PEM";
@@ -324,7 +324,7 @@ final class KeyStoreLoader {
     try {
       return Files.readString(Path.of(store.passwordFile())).strip();
     } catch (IOException e) {
-      throw new ConfigException(
+      throw unusable(
           store.key() + ".passwordPath: " + store.passwordFile() + " (" + reason(e) + ")");
     }
   }
@@ -332,10 +332,16 @@ final class KeyStoreLoader {
   private static ConfigException invalidStore(TlsStore store, String reason) {
     // RabbitMQ's keys, such as ssl_options.certfile, name the file themselves.
     String key = store.key().endsWith("file") ? store.key() : store.key() + ".location";
-    return new ConfigException(
+    return unusable(
         store.pem().isEmpty()
             ? key + ": " + store.location().replace("\n", ", ") + " (" + reason + ")"
             : store.key() + ": " + reason);
+  }
+
+  private static ConfigException unusable(String message) {
+    var failure = new ConfigException(message);
+    failure.initCause(new KeyStoreException(message));
+    return failure;
   }
 
   private static String reason(Exception e) {

@@ -51,7 +51,8 @@ class StopRuleTest {
     StopVerdict onlyVoter = StopRule.majority(1, ids("1"), ids("1"));
     StopVerdict atMinIsr = StopRule.partition(1, "t-0", ids("123"), ids("12"), 2);
 
-    assertEquals(new StopVerdict(Answer.NOT_NOW, atMinIsr.reason(), true), onlyVoter.and(atMinIsr));
+    assertEquals(
+        new StopVerdict(Answer.NOT_NOW, atMinIsr.reason(), true, true), onlyVoter.and(atMinIsr));
     assertEquals(onlyVoter.and(atMinIsr), atMinIsr.and(onlyVoter).and(StopVerdict.SAFE));
   }
 

@@ -61,26 +61,30 @@ public final class GroupOffsetCopier {
    * the offsets topic.
    */
   public static Map<String, List<Commit>> read(
-      ClusterClient client, Predicate<String> topics, Consumer<String> onFailure) {
+      ClusterClient client, Predicate<String> topics, Consumer<ClusterException> onFailure) {
     return read(
         client,
         topics,
         onFailure,
-        (group, error) -> onFailure.accept(error.describe("fetch the offsets of group " + group)));
+        (group, error) ->
+            onFailure.accept(error.toException("fetch the offsets of group " + group)));
   }
 
   /** Reports the errors of single groups apart from the other failures. */
   public static Map<String, List<Commit>> read(
       ClusterClient client,
       Predicate<String> topics,
-      Consumer<String> onFailure,
+      Consumer<ClusterException> onFailure,
       BiConsumer<String, AdminError> onGroupError) {
     Map<String, List<Commit>> groups = new TreeMap<>();
     Metadata.Response metadata = client.metadata(List.of("__consumer_offsets"));
     if (metadata.topics().stream()
         .flatMap(topic -> topic.partitions().stream())
         .anyMatch(partition -> partition.leaderId() < 0)) {
-      onFailure.accept("Some groups of cluster " + metadata.clusterId() + " have no coordinator.");
+      onFailure.accept(
+          new ClusterException(
+              ErrorCode.COORDINATOR_NOT_AVAILABLE,
+              "Some groups of cluster " + metadata.clusterId() + " have no coordinator."));
     }
     for (var broker : metadata.brokers()) {
       try {
@@ -100,7 +104,7 @@ public final class GroupOffsetCopier {
             found -> groups.put(found.group(), commits(found, topics, onGroupError)),
             onFailure);
       } catch (ClusterException e) {
-        onFailure.accept(e.getMessage());
+        onFailure.accept(e);
       }
     }
     groups.values().removeIf(List::isEmpty);
@@ -113,7 +117,7 @@ public final class GroupOffsetCopier {
       List<String> groups,
       Predicate<String> topics,
       Consumer<OffsetCalls.FetchedOffsets> onResult,
-      Consumer<String> onFailure) {
+      Consumer<ClusterException> onFailure) {
     try {
       for (List<String> some : RequestBatches.of(groups, GROUPS_PER_REQUEST)) {
         client.send(broker, OffsetCalls.fetchAll(some)).forEach(onResult);
@@ -180,9 +184,9 @@ public final class GroupOffsetCopier {
    *
    * @param isFinal whether the ends are exact, so that any offset beyond them is wrong
    */
-  public List<String> write(
+  public List<ClusterException> write(
       Map<String, List<Commit>> groups, Map<PartitionId, Long> ends, boolean isFinal) {
-    List<String> failures = new ArrayList<>();
+    List<ClusterException> failures = new ArrayList<>();
     Set<String> topics = ends.keySet().stream().map(PartitionId::topic).collect(Collectors.toSet());
     Map<String, List<Commit>> present = read(target, topics::contains, failures::add);
     if (!failures.isEmpty()) {
@@ -202,14 +206,15 @@ public final class GroupOffsetCopier {
         Map<String, Map<PartitionId, Commit>> fresh = new TreeMap<>();
         for (var found : target.send(coordinator.getKey(), OffsetCalls.fetchAll(some))) {
           String group = found.group();
-          List<String> errors = new ArrayList<>();
+          List<ClusterException> errors = new ArrayList<>();
           List<Commit> now =
               commits(
                   found,
                   topics::contains,
                   (id, error) ->
                       errors.add(
-                          error.describe("fetch the offsets of group " + id + " in the target")));
+                          error.toException(
+                              "fetch the offsets of group " + id + " in the target")));
           failures.addAll(errors);
           if (errors.isEmpty()) {
             fresh.put(group, changes.apply(group, now));
@@ -223,7 +228,9 @@ public final class GroupOffsetCopier {
   }
 
   private void commitAll(
-      int coordinator, Map<String, Map<PartitionId, Commit>> changes, List<String> failures) {
+      int coordinator,
+      Map<String, Map<PartitionId, Commit>> changes,
+      List<ClusterException> failures) {
     forEach(
         changes.keySet(),
         group ->
@@ -239,7 +246,7 @@ public final class GroupOffsetCopier {
                     + " has members in the target, so its offsets there are left alone.");
           } else {
             failures.add(
-                ClusterException.describe(
+                ClusterException.of(
                     error.code(), null, "commit the offsets of group " + group + " in the target"));
           }
         },
@@ -296,7 +303,8 @@ public final class GroupOffsetCopier {
     return changes;
   }
 
-  private Map<Integer, List<String>> coordinators(Set<String> groups, Consumer<String> onFailure) {
+  private Map<Integer, List<String>> coordinators(
+      Set<String> groups, Consumer<ClusterException> onFailure) {
     Map<Integer, List<String>> coordinators = new TreeMap<>();
     for (List<String> some : RequestBatches.of(groups, GROUPS_PER_REQUEST)) {
       target
@@ -307,7 +315,8 @@ public final class GroupOffsetCopier {
                   onFailure.accept(
                       found
                           .error()
-                          .describe("find the coordinator of group " + group + " in the target"));
+                          .toException(
+                              "find the coordinator of group " + group + " in the target"));
                 } else {
                   coordinators.computeIfAbsent(found.value(), id -> new ArrayList<>()).add(group);
                 }
@@ -327,14 +336,14 @@ public final class GroupOffsetCopier {
       Collection<String> groups,
       Function<String, CompletableFuture<T>> call,
       BiConsumer<String, T> onResult,
-      Consumer<String> onFailure) {
+      Consumer<ClusterException> onFailure) {
     for (List<String> some : RequestBatches.of(groups, GROUPS_IN_FLIGHT)) {
       List<CompletableFuture<T>> results = some.stream().map(call).toList();
       for (int i = 0; i < some.size(); i++) {
         try {
           onResult.accept(some.get(i), ClusterClient.await(results.get(i)));
         } catch (ClusterException e) {
-          onFailure.accept(e.getMessage());
+          onFailure.accept(e);
         }
       }
     }

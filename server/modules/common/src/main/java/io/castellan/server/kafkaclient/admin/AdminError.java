@@ -70,6 +70,11 @@ public record AdminError(ErrorCode code, @Nullable String message) {
     return ClusterException.describe(code.code(), message, attempt);
   }
 
+  /** Returns a failure as an exception, whose message is that of {@link #describe}. */
+  public ClusterException toException(String attempt) {
+    return ClusterException.of(code.code(), message, attempt);
+  }
+
   /** Throws a failure as a {@link ClusterException}. */
   public void check(String attempt) {
     ClusterException.check(code.code(), message, attempt);

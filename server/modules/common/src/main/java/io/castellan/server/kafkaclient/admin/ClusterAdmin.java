@@ -122,15 +122,16 @@ public final class ClusterAdmin {
   /**
    * Returns the groups of some brokers that the user may describe, sorted by id.
    *
-   * @param onFailure receives the message for each broker whose groups are missing or incomplete
+   * @param onFailure receives the failure of each broker whose groups are missing or incomplete
    */
-  public List<GroupListing> groups(Collection<Integer> brokerIds, Consumer<String> onFailure) {
+  public List<GroupListing> groups(
+      Collection<Integer> brokerIds, Consumer<ClusterException> onFailure) {
     Map<Integer, KafkaCall<?, AdminResult<List<GroupListing>>>> calls = new TreeMap<>();
     brokerIds.forEach(id -> calls.put(id, GroupCalls.list(id)));
     Map<Integer, AdminResult<List<GroupListing>>> results;
     Retries retries = new Retries();
     do {
-      results = cluster.sendToEach(calls, false, down -> onFailure.accept(down.getMessage()));
+      results = cluster.sendToEach(calls, false, onFailure);
       calls.keySet().retainAll(results.keySet());
     } while (results.values().stream().anyMatch(each -> retries.pause(each.error().code())));
 
@@ -139,7 +140,7 @@ public final class ClusterAdmin {
     results.forEach(
         (id, result) -> {
           if (result.error().failed()) {
-            onFailure.accept(result.error().describe("list the groups of broker " + id));
+            onFailure.accept(result.error().toException("list the groups of broker " + id));
           }
           result.value().forEach(group -> groups.put(group.id(), group));
         });

@@ -113,7 +113,7 @@ class ClusterAdminTest {
     List<String> failures = new ArrayList<>();
     assertEquals(
         List.of(new GroupListing("g", 1, "classic", "consumer", "Empty")),
-        admin.groups(List.of(1, 2), failures::add));
+        admin.groups(List.of(1, 2), failure -> failures.add(failure.getMessage())));
     assertEquals(List.of("No response."), failures);
   }
 

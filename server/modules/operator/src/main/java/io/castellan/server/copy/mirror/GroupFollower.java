@@ -56,7 +56,7 @@ final class GroupFollower {
     ends.keySet().removeIf(id -> !marked.contains(id.topic()));
     List<String> failures = new ArrayList<>();
     reader.unread().forEach(each -> failures.add(each.text()));
-    failures.addAll(offsets.write(groups.commits(), ends, false));
+    offsets.write(groups.commits(), ends, false).forEach(each -> failures.add(each.getMessage()));
     new StateWriter(target, report, 0)
         .sharesAndConfigs((withAllConfigs ? groups : groups.withReadersConfigs()).within(ends));
     starts.keySet().retainAll(ends.keySet());

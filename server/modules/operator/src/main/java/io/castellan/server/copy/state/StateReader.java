@@ -96,9 +96,9 @@ public final class StateReader {
     return new GroupSnapshot(Map.of(), shareStarts(), groupConfigs()).inTopics(topics);
   }
 
-  private void onGroupsFailure(String text) {
-    mayPass |= !ClusterException.describesDenial(text);
-    unread.add(Kind.UNREAD.of("groups", text));
+  private void onGroupsFailure(ClusterException failure) {
+    mayPass |= !failure.isDenial();
+    unread.add(Kind.UNREAD.of("groups", failure.getMessage()));
   }
 
   private List<GroupListing> listing() {
@@ -128,7 +128,7 @@ public final class StateReader {
                 try {
                   results.addAll(client.send(broker, call.apply(ids)));
                 } catch (ClusterException e) {
-                  onGroupsFailure(e.getMessage());
+                  onGroupsFailure(e);
                 }
               }
             });

@@ -62,8 +62,8 @@ public final class StateWriter {
     CopyContext.retryUntil(
             patienceMs,
             () -> offsets.write(groups.commits(), ends, true),
-            failures -> failures.stream().allMatch(ClusterException::describesDenial))
-        .forEach(report::notice);
+            failures -> failures.stream().allMatch(ClusterException::isDenial))
+        .forEach(failure -> report.notice(failure.getMessage()));
     sharesAndConfigs(groups.within(ends));
   }
 

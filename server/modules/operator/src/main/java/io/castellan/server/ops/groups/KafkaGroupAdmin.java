@@ -49,7 +49,9 @@ public final class KafkaGroupAdmin implements GroupAdmin {
       onFailure.accept(
           "A partition of " + OFFSETS_TOPIC + " has no leader, so its groups are not available.");
     }
-    return kafka.ask(admin -> admin.groups(brokers, onFailure)).stream()
+    return kafka
+        .ask(admin -> admin.groups(brokers, failure -> onFailure.accept(failure.getMessage())))
+        .stream()
         .map(
             group ->
                 new ListedGroup(

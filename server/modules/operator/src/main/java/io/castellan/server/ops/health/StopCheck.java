@@ -127,7 +127,8 @@ public final class StopCheck {
             worst.reason()
                 + ". If no ZooKeeper server stops with this broker, ask for broker:"
                 + id,
-            worst.losesQuorum());
+            worst.losesQuorum(),
+            worst.isKnown());
   }
 
   /** Every broker's metadata must allow it, because any one of them may be outdated. */
