@@ -1,8 +1,10 @@
-@import io.castellan.server.ops.OperationException
+@import io.castellan.server.failure.OperationException
+@import io.castellan.server.console.web.HttpFailure
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param OperationException failure
-!{String title = switch (failure.status()) {
+!{int status = HttpFailure.statusOf(failure);}
+!{String title = switch (status) {
   case 401 -> "Not logged in";
   case 403 -> "Not allowed";
   case 404 -> "Not found";
@@ -16,7 +18,7 @@
     <h1>${title}</h1>
     <p role="alert">${failure.getMessage()}</p>
     <div class="actions">
-      @if(failure.status() >= 500)<a class="button primary" href="${page.link(page.url())}">Try again</a>@endif
+      @if(status >= 500)<a class="button primary" href="${page.link(page.url())}">Try again</a>@endif
       <a class="button" href="${page.link("/")}">Go to the overview</a>
     </div>
   </section>

@@ -1,3 +1,3 @@
-@import io.castellan.server.ops.OperationException
+@import io.castellan.server.failure.OperationException
 @param OperationException failure
 <div class="alert error" role="alert">${failure.getMessage()}</div>

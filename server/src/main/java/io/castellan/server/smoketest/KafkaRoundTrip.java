@@ -4,12 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.records.OutgoingRecord;
 import io.castellan.server.ops.records.TopicLeaders;
@@ -45,23 +46,23 @@ record KafkaRoundTrip(KafkaClusterClient kafka, String keptTopic) implements Rou
         .sendToController(TopicAdminCalls.delete(name, TIMEOUT_MS))
         .is(ErrorCode.TOPIC_DELETION_DISABLED)) {
       // More replicas than the default could keep the cluster from shrinking.
-      ignoring(409, () -> topics.create(keptTopic, brokers, null, CONFIG));
+      ignoring(Kind.CONFLICT, () -> topics.create(keptTopic, brokers, null, CONFIG));
       return exchange(keptTopic, name)
           + " of "
           + keptTopic
           + ", which remains because delete.topic.enable is false";
     }
-    try (Closeable unused = () -> ignoring(404, () -> topics.delete(name))) {
+    try (Closeable unused = () -> ignoring(Kind.NOT_FOUND, () -> topics.delete(name))) {
       topics.create(name, brokers, (short) Math.min(brokers, MAX_REPLICAS), CONFIG);
       return exchange(name, name);
     }
   }
 
-  private static void ignoring(int status, Runnable change) {
+  private static void ignoring(Kind kind, Runnable change) {
     try {
       change.run();
     } catch (OperationException e) {
-      if (e.status() != status) {
+      if (e.kind() != kind) {
         throw e;
       }
     }

@@ -8,9 +8,8 @@ import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.schemas.RegistryConnection;
 import io.castellan.server.zkclient.ZkToolConfig;
@@ -98,7 +97,7 @@ public final class SmokeTestCommand implements CommandAction {
                     + ": ok, "
                     + repeat(trip.getValue(), deadlineMs, call.terminal())
                     + ".");
-      } catch (IOException | OperationException | ClusterException e) {
+      } catch (IOException | OperationException e) {
         call.terminal().print(trip.getKey() + ": FAILED: " + e.getMessage());
         exitCode = 1;
       }
@@ -150,7 +149,7 @@ public final class SmokeTestCommand implements CommandAction {
     for (int failures = 1; ; failures++) {
       try {
         return trip.run(prefix + UUID.randomUUID());
-      } catch (IOException | OperationException | ClusterException e) {
+      } catch (IOException | OperationException e) {
         for (Throwable cleanUp : e.getSuppressed()) {
           terminal.notice(String.valueOf(cleanUp.getMessage()));
         }

@@ -2,8 +2,8 @@ package io.castellan.server.smoketest;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.zkclient.BlockingZkCalls;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkToolConfig;

@@ -10,9 +10,9 @@ import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.console.client.KafkaClientFactory;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.lane.ManualClock;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.ops.OperationException;
 import io.castellan.testing.Await;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ class AuthenticatorTest {
           assertThrows(
               OperationException.class,
               () -> authenticator.fromAuthorizationHeader(header, "client"));
-      assertEquals(401, refusal.status());
+      assertEquals(401, HttpFailure.statusOf(refusal));
     }
   }
 

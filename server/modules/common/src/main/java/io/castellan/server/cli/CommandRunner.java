@@ -1,7 +1,7 @@
 package io.castellan.server.cli;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -45,7 +45,7 @@ public final class CommandRunner {
     } catch (InvalidPathException e) {
       terminal.notice(ConfigException.describe(e));
       return EXIT_USAGE;
-    } catch (IOException | UncheckedIOException | ClusterException | StorageException e) {
+    } catch (IOException | UncheckedIOException | OperationException | StorageException e) {
       terminal.notice(describe(e));
       return EXIT_FAILURE;
     } catch (InterruptedException e) {

@@ -2,21 +2,23 @@ package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.failure.OperationException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** A call to a cluster has failed. The message is a sentence for the user. */
-public final class ClusterException extends RuntimeException {
+/** A call to a Kafka cluster has failed. Its kind follows from the protocol's error code. */
+public final class ClusterException extends OperationException {
   private static final long serialVersionUID = 1L;
 
   private final ErrorCode error;
 
   public ClusterException(ErrorCode error, String message) {
-    this(error, message, null);
+    this(kindOf(error), error, message, null);
   }
 
-  private ClusterException(ErrorCode error, String message, @Nullable BrokerException cause) {
-    super(message, cause, false, false);
+  private ClusterException(
+      Kind kind, ErrorCode error, String message, @Nullable BrokerException cause) {
+    super(kind, message, cause);
     this.error = error;
   }
 
@@ -28,7 +30,7 @@ public final class ClusterException extends RuntimeException {
   /** Returns the failure of a request without a response, with advice that may be empty. */
   static ClusterException of(BrokerException failure, HostPort address, String advice) {
     ClusterException plain = of(failure, address);
-    return new ClusterException(plain.error, plain.getMessage() + advice, failure);
+    return new ClusterException(plain.kind(), plain.error, plain.getMessage() + advice, failure);
   }
 
   static ClusterException of(BrokerException failure, HostPort address) {
@@ -47,8 +49,10 @@ public final class ClusterException extends RuntimeException {
               ErrorCode.INVALID_REQUEST, "Cannot send " + failure.getMessage() + ".");
       case RESPONSE_TOO_LARGE ->
           new ClusterException(
+              Kind.RESPONSE_TOO_LARGE,
               ErrorCode.MESSAGE_TOO_LARGE,
-              "The %s response of the broker at %s is too large.".formatted(api, broker));
+              "The %s response of the broker at %s is too large.".formatted(api, broker),
+              null);
       case UNSUPPORTED_VERSION ->
           new ClusterException(
               ErrorCode.UNSUPPORTED_VERSION,
@@ -102,13 +106,28 @@ public final class ClusterException extends RuntimeException {
     return error.name().endsWith("_AUTHORIZATION_FAILED");
   }
 
+  @Override
+  public ClusterException withMessage(String message) {
+    return new ClusterException(kind(), error, message, null);
+  }
+
   /** Returns the broker's error, or the nearest one if there was no response. */
   public ErrorCode error() {
     return error;
   }
 
-  @Override
-  public String getMessage() {
-    return String.valueOf(super.getMessage());
+  private static Kind kindOf(ErrorCode error) {
+    if (isAuthorizationFailure(error)) {
+      return Kind.FORBIDDEN;
+    }
+    return switch (error) {
+      case SASL_AUTHENTICATION_FAILED -> Kind.UNAUTHENTICATED;
+      case UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_TOPIC_ID, GROUP_ID_NOT_FOUND, RESOURCE_NOT_FOUND ->
+          Kind.NOT_FOUND;
+      case TOPIC_ALREADY_EXISTS, NON_EMPTY_GROUP, REASSIGNMENT_IN_PROGRESS -> Kind.CONFLICT;
+      case UNSUPPORTED_VERSION -> Kind.UNSUPPORTED;
+      case UNKNOWN_SERVER_ERROR -> Kind.BAD_RESPONSE;
+      default -> error.isRetriable() ? Kind.UNAVAILABLE : Kind.INVALID;
+    };
   }
 }

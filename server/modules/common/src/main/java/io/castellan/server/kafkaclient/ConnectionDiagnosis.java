@@ -47,7 +47,7 @@ final class ConnectionDiagnosis {
       } catch (InterruptedException interrupted) {
         Thread.currentThread().interrupt();
       }
-      throw cause == null ? e : new ClusterException(e.error(), cause);
+      throw cause == null ? e : e.withMessage(cause);
     }
   }
 

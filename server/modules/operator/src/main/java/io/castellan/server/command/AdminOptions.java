@@ -4,7 +4,7 @@ import io.castellan.server.cli.ClusterOptions;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.io.IOException;
 import java.util.function.Supplier;

@@ -5,7 +5,7 @@ import io.castellan.server.cli.Confirmation;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.TextTable;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.groups.DescribedGroup;
 import io.castellan.server.ops.groups.GroupAdmin;
 import io.castellan.server.ops.groups.GroupMember;

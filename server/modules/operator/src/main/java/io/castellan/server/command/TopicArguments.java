@@ -3,9 +3,9 @@ package io.castellan.server.command;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.topics.ListedTopic;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -60,7 +60,7 @@ final class TopicArguments {
         if (topic.errorCode() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code()) {
           onMissing.accept(String.valueOf(topic.name()));
         } else {
-          KafkaErrorTranslator.check(topic.errorCode(), null, "describe topic " + topic.name());
+          ClusterException.check(topic.errorCode(), null, "describe topic " + topic.name());
           found.add(ListedTopic.of(topic, LocalServerStatusProvider.NONE));
         }
       }

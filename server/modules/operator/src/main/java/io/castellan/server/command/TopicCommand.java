@@ -1,16 +1,15 @@
 package io.castellan.server.command;
 
-import static java.net.HttpURLConnection.HTTP_CONFLICT;
-
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.Confirmation;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.TextTable;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.ops.LocalServerStatusProvider;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ConfigResource;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.topics.DescribedTopic;
@@ -249,7 +248,7 @@ public final class TopicCommand {
         operations(session).create(name, partitions, replicas, plain);
         session.changed("Created", "topic", name);
       } catch (OperationException e) {
-        if (!ifNotExists || e.status() != HTTP_CONFLICT) {
+        if (!ifNotExists || e.kind() != Kind.CONFLICT) {
           throw e;
         }
         operations(session).requireUsable(name);

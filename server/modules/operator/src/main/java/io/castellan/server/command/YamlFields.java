@@ -3,7 +3,7 @@ package io.castellan.server.command;
 import static io.castellan.server.command.AdminOptions.require;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

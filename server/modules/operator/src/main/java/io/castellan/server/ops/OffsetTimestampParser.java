@@ -1,5 +1,6 @@
 package io.castellan.server.ops;
 
+import io.castellan.server.failure.OperationException;
 import java.time.DateTimeException;
 import java.time.LocalDateTime;
 import java.time.OffsetDateTime;

@@ -1,8 +1,8 @@
 package io.castellan.server.console.access;
 
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.AclBinding;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.access.AclOperations;
 import io.castellan.server.ops.access.NewAcls;
 import io.castellan.server.text.NumberAndTimeFormatter;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.access;
 
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.access.NameValidator;
 import java.util.ArrayList;
 import java.util.HashMap;

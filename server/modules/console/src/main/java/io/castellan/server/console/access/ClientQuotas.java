@@ -2,12 +2,11 @@ package io.castellan.server.console.access;
 
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.QuotaCalls;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.access.NameValidator;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.math.BigDecimal;
 import java.util.Comparator;
@@ -86,7 +85,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   /** Returns all quotas, sorted by entity and key. */
   private static List<ClientQuota> describeAll(KafkaClusterClient kafka) {
     var result = kafka.sendToAnyBroker(QuotaCalls.describe());
-    KafkaErrorTranslator.check(result.error(), "list quotas");
+    result.error().check("list quotas");
     return result.value().stream()
         .map(
             quota ->
@@ -119,9 +118,9 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
       throw OperationException.badRequest(
           IP_KEY + " applies only to IP addresses, and is their only quota.");
     }
-    KafkaErrorTranslator.check(
-        kafka.sendToAnyBroker(QuotaCalls.alter(entity.parts(), key, value)),
-        "change the quota of " + entity.describe());
+    kafka
+        .sendToAnyBroker(QuotaCalls.alter(entity.parts(), key, value))
+        .check("change the quota of " + entity.describe());
     kafka
         .briefBarrier()
         .await(

@@ -1,8 +1,9 @@
 package io.castellan.server.console.amqp;
 
 import io.castellan.server.console.web.ListPage;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;
@@ -43,7 +44,7 @@ public record ListQuery(
     try {
       result = api.get(pages + number);
     } catch (OperationException e) {
-      if (e.status() != 400 || number == 1) {
+      if (e.kind() != Kind.INVALID || number == 1) {
         throw e;
       }
       int total = api.get(pages + 1).get("filtered_count").json().asInt();

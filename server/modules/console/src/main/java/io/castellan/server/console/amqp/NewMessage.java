@@ -3,8 +3,8 @@ package io.castellan.server.console.amqp;
 import static io.castellan.server.ops.client.ManagementClient.path;
 
 import io.castellan.server.console.client.AmqpName;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.client.ManagementClient;
 import java.util.Base64;

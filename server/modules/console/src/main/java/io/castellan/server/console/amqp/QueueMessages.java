@@ -4,8 +4,8 @@ import static io.castellan.server.ops.client.ManagementClient.path;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.server.console.messages.RecordFieldDisplayText;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;
 import java.nio.charset.StandardCharsets;
@@ -111,8 +111,8 @@ public record QueueMessages(
       throw OperationException.badRequest("count must be at least 1.");
     }
     if (!isCastellan(api)) {
-      throw new OperationException(
-          501, "RabbitMQ's management API cannot move messages without the risk of losing them.");
+      throw OperationException.unsupported(
+          "RabbitMQ's management API cannot move messages without the risk of losing them.");
     }
     ApiValue result =
         api.post(

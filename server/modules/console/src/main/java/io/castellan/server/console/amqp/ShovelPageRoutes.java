@@ -6,8 +6,9 @@ import io.castellan.server.console.client.AmqpName;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;
 import io.castellan.server.ops.health.AmqpHealth;
@@ -142,7 +143,7 @@ public final class ShovelPageRoutes {
       return new ShovelList(
           true, search.select(api.get("/shovels"), ShovelSummary::of), ListQuery.vhosts(api));
     } catch (OperationException e) {
-      if (e.status() != 404) {
+      if (e.kind() != Kind.NOT_FOUND) {
         throw e;
       }
       return new ShovelList(false, ListPage.of(List.of(), null, null), List.of());

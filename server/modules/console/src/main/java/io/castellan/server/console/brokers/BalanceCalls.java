@@ -3,20 +3,19 @@ package io.castellan.server.console.brokers;
 import io.castellan.server.balance.BalanceState;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.console.web.RouteHandler;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 
 /** Lets the console's routes call the package {@code balance}. */
 final class BalanceCalls {
   private BalanceCalls() {}
 
-  /** Returns a handler that reports that package's failures to the user. */
+  /** Returns a handler that reports a plan that cannot be made or run as a conflict. */
   static <I, O> RouteHandler<I, O> translated(RouteHandler<I, O> handler) {
     return (session, input) -> {
       try {
-        return KafkaErrorTranslator.translating(() -> handler.handle(session, input));
+        return handler.handle(session, input);
       } catch (PlanException e) {
         throw OperationException.conflict(e.getMessage());
       }
@@ -28,7 +27,7 @@ final class BalanceCalls {
     try {
       return BalanceState.fetch(kafka.cluster());
     } catch (ClusterException e) {
-      if (ClusterException.isAuthorizationFailure(e.error())) {
+      if (e.isDenial()) {
         return BalanceState.UNKNOWN;
       }
       throw e;

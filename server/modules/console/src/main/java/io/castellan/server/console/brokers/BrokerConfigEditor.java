@@ -1,8 +1,8 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ConfigResource;
 import java.util.List;
 import java.util.Objects;

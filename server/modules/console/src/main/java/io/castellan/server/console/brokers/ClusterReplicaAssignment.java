@@ -2,8 +2,8 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.balance.core.ClusterLoad;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.Collection;

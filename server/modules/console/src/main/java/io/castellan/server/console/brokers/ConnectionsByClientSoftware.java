@@ -2,12 +2,11 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -58,7 +57,7 @@ public record ConnectionsByClientSoftware(
     }
     var call = ConfigCalls.describe(ConfigTarget.broker(input.id()), List.of(KEY));
     DescribedConfig config = session.kafka().send(input.id(), call);
-    KafkaErrorTranslator.check(config.error(), "list the clients of broker " + input.id());
+    config.error().check("list the clients of broker " + input.id());
     List<ClientSoftware> clients =
         config
             .value(KEY)

@@ -8,11 +8,11 @@ import io.castellan.server.balance.RunCanceller;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
@@ -130,7 +130,7 @@ final class ReassignmentAdminActions {
     try {
       ReassignmentThrottle.remove(kafka);
       return cancelled;
-    } catch (OperationException | ClusterException e) {
+    } catch (OperationException e) {
       return cancelled + " " + e.getMessage();
     }
   }

@@ -5,12 +5,11 @@ import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.ReassignmentPlanner;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -63,7 +62,7 @@ final class ReplicationPlan {
   private static void checkMinIsr(KafkaClusterClient kafka, String topic, int factor) {
     DescribedConfig result =
         kafka.sendToAnyBroker(ConfigCalls.describe(ConfigTarget.topic(topic), List.of(MIN_ISR)));
-    KafkaErrorTranslator.check(result.error(), "read " + MIN_ISR + " of topic " + topic);
+    result.error().check("read " + MIN_ISR + " of topic " + topic);
     for (DescribedConfig.Entry config : result.entries()) {
       if (config.value() != null && Integer.parseInt(config.value().strip()) > factor) {
         throw OperationException.conflict(

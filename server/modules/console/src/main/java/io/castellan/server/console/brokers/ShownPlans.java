@@ -2,7 +2,7 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.server.balance.BalancePlan;
 import io.castellan.server.balance.core.Move;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

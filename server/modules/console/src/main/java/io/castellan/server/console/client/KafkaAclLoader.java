@@ -3,14 +3,14 @@ package io.castellan.server.console.client;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.KafkaAcl;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +53,7 @@ final class KafkaAclLoader implements AutoCloseable {
     try {
       acls = describe(userClient);
     } catch (OperationException e) {
-      if (e.status() != 503 || last == null) {
+      if (e.kind() != Kind.UNAVAILABLE || last == null) {
         throw e;
       }
       // No broker responds. Use the cached ACLs, so that the overview page can still report the
@@ -76,7 +76,7 @@ final class KafkaAclLoader implements AutoCloseable {
       // reason.
       return null;
     } catch (OperationException e) {
-      if (e.status() == 401) {
+      if (e.kind() == Kind.UNAUTHENTICATED) {
         // Only the console's own credentials were rejected. Rethrowing the 401 would wrongly log
         // out the user.
         return null;
@@ -100,7 +100,7 @@ final class KafkaAclLoader implements AutoCloseable {
     if (found.error().is(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)) {
       return null;
     }
-    KafkaErrorTranslator.check(found.error().ignoring(ErrorCode.SECURITY_DISABLED), "list ACLs");
+    found.error().ignoring(ErrorCode.SECURITY_DISABLED).check("list ACLs");
     List<KafkaAcl> acls = new ArrayList<>();
     for (var acl : found.value()) {
       var resource =

@@ -2,8 +2,8 @@ package io.castellan.server.console.client;
 
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.KafkaAcl;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.IpAddresses;
 import io.castellan.server.ops.client.KafkaClusterClient;

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HttpUrl;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.json.JsonMappers;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
 import java.io.IOException;
 import java.time.Duration;
@@ -49,8 +49,8 @@ final class ConnectClient {
   }
 
   OperationException notConnect() {
-    return new OperationException(
-        502, "The server at " + base + " does not respond as Kafka Connect 2.3 or later does.");
+    return OperationException.badResponse(
+        "The server at " + base + " does not respond as Kafka Connect 2.3 or later does.");
   }
 
   /** Returns the body of a successful response. That of a failure may quote a secret. */
@@ -60,8 +60,8 @@ final class ConnectClient {
     if (response.isSuccess() && response.body() != null) {
       return response.body();
     } else if (response.isSuccess()) {
-      throw new OperationException(
-          502, connect + " responded with more than " + (MAX_RESPONSE_BYTES >> 20) + " MiB.");
+      throw OperationException.badResponse(
+          connect + " responded with more than " + (MAX_RESPONSE_BYTES >> 20) + " MiB.");
     }
     throw switch (response.status()) {
       case 404 ->
@@ -71,15 +71,13 @@ final class ConnectClient {
       case 409 -> OperationException.conflict(connect + " is rebalancing. Try again in a moment.");
       // A 401 would end the user's login, although the credentials are the console's.
       case 401, 403 ->
-          new OperationException(
-              502,
+          OperationException.badResponse(
               connect
                   + " refused the console. Put user:password@ in "
                   + ConsoleConfig.CONNECT_URL
                   + ".");
       default ->
-          new OperationException(
-              502,
+          OperationException.badResponse(
               connect
                   + " responded with HTTP status "
                   + response.status()

@@ -2,8 +2,8 @@ package io.castellan.server.console.connect;
 
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.time.Duration;
 import java.util.Objects;

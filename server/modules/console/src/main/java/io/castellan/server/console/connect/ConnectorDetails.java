@@ -1,8 +1,8 @@
 package io.castellan.server.console.connect;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,7 +1,8 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.groups.GroupAdmin;
 import io.castellan.server.ops.groups.KafkaGroupAdmin;
@@ -53,7 +54,7 @@ final class GroupAdminFactory {
         GroupAdmin zooKeeper = new ZkGroupAdmin(session.zooKeeper(cluster));
         zooKeeper.list(onFailure).forEach(group -> groups.put(group, zooKeeper));
       } catch (OperationException e) {
-        if (e.status() == 503) {
+        if (e.kind() == Kind.UNAVAILABLE) {
           zooKeeperRetryNanos = System.nanoTime() + ZOOKEEPER_BACKOFF_NANOS;
         }
       }

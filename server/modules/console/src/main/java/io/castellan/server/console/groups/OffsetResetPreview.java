@@ -1,9 +1,9 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.groups.GroupAdmin;
 import io.castellan.server.ops.groups.OffsetReset;

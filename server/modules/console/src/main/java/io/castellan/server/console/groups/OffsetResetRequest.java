@@ -1,8 +1,8 @@
 package io.castellan.server.console.groups;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OffsetTimestampParser;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.groups.OffsetReset;
 import io.castellan.server.ops.groups.OffsetReset.Target;
 import java.time.Instant;

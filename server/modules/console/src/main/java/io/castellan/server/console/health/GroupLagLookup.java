@@ -9,7 +9,7 @@ import io.castellan.server.console.client.DescribePermissionChecker;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.ClusterMetricSample;
 import io.castellan.server.console.history.GrowingLag;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.health.ClusterHealthInspector;
 import io.castellan.server.ops.health.SampledGroupLag;

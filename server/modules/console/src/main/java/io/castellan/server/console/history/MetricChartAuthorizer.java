@@ -3,7 +3,7 @@ package io.castellan.server.console.history;
 import io.castellan.server.console.client.DescribePermissionChecker;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,6 +1,7 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.console.web.HttpFailure;
+import io.castellan.server.failure.OperationException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -77,8 +78,7 @@ final class CursorCodec {
   private synchronized String load(String cursor) {
     String pairs = leastRecentlyUsedFirst.get(cursor);
     if (pairs == null) {
-      throw new OperationException(
-          410, "This cursor has expired. Start again from the first page.");
+      throw new HttpFailure(410, "This cursor has expired. Start again from the first page.");
     }
     return pairs;
   }

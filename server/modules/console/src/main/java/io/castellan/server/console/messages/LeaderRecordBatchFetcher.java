@@ -4,15 +4,15 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.TopicCalls.From;
-import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.ResponseTooLargeException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.ops.records.FetchedBatch;
 import io.castellan.server.text.NumberAndTimeFormatter;
@@ -122,7 +122,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
 
   /** Copies the records out of a Fetch response's network buffer. Runs on the event loop. */
   private Map<Integer, Copy> copy(Fetch.Response response, AtomicLong allowance) {
-    KafkaErrorTranslator.check(response.errorCode(), null, "read topic " + topic);
+    ClusterException.check(response.errorCode(), null, "read topic " + topic);
     Map<Integer, Copy> copies = new HashMap<>();
     for (Fetch.Response.FetchableTopicResponse topicResponse : response.responses()) {
       for (Fetch.Response.PartitionData data : topicResponse.partitions()) {
@@ -157,9 +157,13 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
       Map<Integer, Result> results) {
     Map<Integer, Copy> copies;
     try {
-      copies = KafkaClusterClient.await(response);
-    } catch (ResponseTooLargeException e) {
-      if (reads.size() > 1) {
+      copies = ClusterClient.await(response);
+    } catch (OperationException e) {
+      if (e.kind() == Kind.UNAVAILABLE) {
+        reads.forEach(read -> results.put(read.partition(), new Result(List.of(), e.getMessage())));
+      } else if (e.kind() != Kind.RESPONSE_TOO_LARGE) {
+        throw e;
+      } else if (reads.size() > 1) {
         onePartitionPerRequest = true;
       } else {
         Read read = reads.get(0);
@@ -167,12 +171,6 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
         FetchedBatch batch = FetchedBatch.unreadable(read.offset(), read.offset(), TOO_LARGE);
         results.put(read.partition(), new Result(List.of(batch), null));
       }
-      return;
-    } catch (OperationException e) {
-      if (e.status() != 503) {
-        throw e;
-      }
-      reads.forEach(read -> results.put(read.partition(), new Result(List.of(), e.getMessage())));
       return;
     }
     // A broker may return no records for a partition because the response is full. But it returns
@@ -236,7 +234,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     }
     Fetch.Response.PartitionData header = copy.header();
     if (header.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code()) {
-      KafkaErrorTranslator.check(header.errorCode(), null, "read topic " + topic);
+      ClusterException.check(header.errorCode(), null, "read topic " + topic);
     }
     if (header.errorCode() != 0) {
       return new Result(

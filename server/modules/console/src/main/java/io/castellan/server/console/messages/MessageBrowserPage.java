@@ -1,8 +1,8 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.records.RecordDecoder;
 import io.castellan.server.ops.records.RecordFilter;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OffsetTimestampParser;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.records.KeyValueDisplayFormat;
 import io.castellan.server.ops.records.RecordFilter;

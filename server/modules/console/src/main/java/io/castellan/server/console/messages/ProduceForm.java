@@ -2,7 +2,7 @@ package io.castellan.server.console.messages;
 
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.records.Decoded;
 import io.castellan.server.ops.records.FieldEncoding;
 import io.castellan.server.ops.records.JsonIndenter;
@@ -83,8 +83,7 @@ public record ProduceForm(
     if (record.problem() != null
         || record.isTruncated()
         || !record.headers().stream().allMatch(ProduceForm::hasPlainName)) {
-      throw new OperationException(
-          422,
+      throw OperationException.unprocessable(
           "This record is too large to edit, or has a header whose name the form cannot hold.");
     }
     boolean textHeaders =

@@ -7,12 +7,12 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KeyPartitioner;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.records.FieldEncoding;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.netty.buffer.ByteBuf;
@@ -124,8 +124,8 @@ final class RecordProducer {
         SingleKafkaRecordReader.readStored(
             reader, session, input.topic(), input.partition(), input.offset());
     if (record.isTruncated()) {
-      throw new OperationException(
-          422, "The record has more headers than the console reads, so it cannot copy it.");
+      throw OperationException.unprocessable(
+          "The record has more headers than the console reads, so it cannot copy it.");
     }
     boolean staysInPartition = input.toPartition() == null && input.target().equals(input.topic());
     return "Copied the record to topic "
@@ -170,8 +170,7 @@ final class RecordProducer {
     }
     var call = TopicCalls.produce(name, partition, batch, ClusterClient.ADMIN_TIMEOUT_MS);
     var result = session.kafka().send(leader, call);
-    KafkaErrorTranslator.check(
-        result.errorCode(), errorMessage(result), "produce to topic " + name);
+    ClusterException.check(result.errorCode(), errorMessage(result), "produce to topic " + name);
     return "partition " + partition + " at offset " + result.baseOffset() + ".";
   }
 

@@ -2,8 +2,8 @@ package io.castellan.server.console.messages;
 
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.records.KeyValueDisplayFormat;
 import io.castellan.server.ops.records.RecordDecoder;
 import io.castellan.server.ops.records.RecordFormats;
@@ -61,7 +61,7 @@ public final class SingleKafkaRecordReader {
             RecordDecoder.none(),
             RecordScanLimiter.MAX_RECORD_BYTES);
     if (record.problem() != null) {
-      throw new OperationException(422, record.problem());
+      throw OperationException.unprocessable(record.problem());
     }
     return record;
   }

@@ -2,9 +2,9 @@ package io.castellan.server.console.messages;
 
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.OffsetTimestampParser;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.ops.records.ExactKey;

@@ -1,8 +1,8 @@
 package io.castellan.server.console.schemas;
 
 import io.castellan.server.console.web.ListPage;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.schemas.SchemaType;
 import java.util.LinkedHashSet;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.schemas;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.schemas.CompatibilityLevel;
 import io.castellan.server.schemas.Incompatibility;

@@ -1,8 +1,8 @@
 package io.castellan.server.console.topics;
 
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.topics.RecordDeletion;
 import io.castellan.server.ops.topics.TopicGuard;
 import io.castellan.server.ops.topics.TopicOperations;

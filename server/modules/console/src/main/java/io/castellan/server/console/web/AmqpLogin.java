@@ -1,9 +1,9 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.ops.AmqpLoginException;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.ManagementClient;
 import org.jspecify.annotations.Nullable;

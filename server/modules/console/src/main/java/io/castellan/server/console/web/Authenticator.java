@@ -4,9 +4,10 @@ import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.web.UserSession.AcceptedLogin;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.io.IOException;
@@ -230,7 +231,7 @@ public final class Authenticator implements AutoCloseable {
       return kafka;
     } catch (OperationException e) {
       kafka.close();
-      if (e.status() == 401) {
+      if (e.kind() == Kind.UNAUTHENTICATED) {
         return null;
       }
       throw e;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.web;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.http.HttpRouter;
-import io.castellan.server.ops.OperationException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,7 +38,7 @@ public final class ConsoleRoutes {
       return match;
     }
     throw !match.allowed().isEmpty()
-        ? new OperationException(405, "This address does not accept " + method + " requests.")
+        ? new HttpFailure(405, "This address does not accept " + method + " requests.")
         : OperationException.notFound(
             api
                 ? "There is no such endpoint. "

@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -2,11 +2,12 @@ package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.console.client.KafkaHostAclChecker;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpRouter;
 import io.castellan.server.ops.AmqpLoginException;
 import io.castellan.server.ops.ApiJson;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -255,7 +256,7 @@ public final class RequestDispatcher {
           "Console action failed user={} client={} httpStatus={} action=[{}]{}",
           user,
           client,
-          e.status(),
+          HttpFailure.statusOf(e),
           route.describe(input),
           authenticator.logTail());
       throw e;
@@ -283,7 +284,11 @@ public final class RequestDispatcher {
   private WebResponse failure(WebRequest request, UserSession session, RuntimeException cause) {
     OperationException failure =
         cause instanceof OperationException known ? known : unexpected(request, cause);
-    boolean needsLogin = failure.status() == 401 && authenticator.requiresLogin();
+    if (failure.kind() == Kind.RESPONSE_TOO_LARGE) {
+      failure = failure.withMessage(failure.getMessage() + " Use Kafka's command-line tools.");
+    }
+    int status = HttpFailure.statusOf(failure);
+    boolean needsLogin = failure.kind() == Kind.UNAUTHENTICATED && authenticator.requiresLogin();
     if (failure instanceof AmqpLoginException) {
       // The Authorization header is the AMQP login only if Kafka does not use it.
       needsLogin = !authenticator.requiresLogin();
@@ -299,7 +304,7 @@ public final class RequestDispatcher {
     }
     if (request.isApi()) {
       WebResponse response =
-          WebResponse.json(failure.status(), ApiJson.write(new ErrorResult(failure.getMessage())));
+          WebResponse.json(status, ApiJson.write(new ErrorResult(failure.getMessage())));
       // Omit WWW-Authenticate for browsers. It would open the browser's password prompt when a page
       // loads chart data from the API.
       // A client repeats a password to every path of the same realm, so each cluster has its own.
@@ -312,8 +317,7 @@ public final class RequestDispatcher {
           : response;
     }
     String template = request.isFromHtmx() ? "components/failure.jte" : "error.jte";
-    return renderer.render(
-        request, session, failure.status(), template, Map.of("failure", failure));
+    return renderer.render(request, session, status, template, Map.of("failure", failure));
   }
 
   private static OperationException unexpected(WebRequest request, RuntimeException cause) {
@@ -322,7 +326,7 @@ public final class RequestDispatcher {
         request.http().method(),
         request.rawPath(),
         cause);
-    return new OperationException(
+    return new HttpFailure(
         500, "The console failed to handle this request. The server's log has the details.");
   }
 }

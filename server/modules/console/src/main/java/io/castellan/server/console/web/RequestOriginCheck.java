@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.netty.util.NetUtil;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -62,7 +62,7 @@ final class RequestOriginCheck {
   static void checkAction(WebRequest request, String csrfToken) {
     if (request.isApi()) {
       if (!request.isJson() && !request.method().equals("DELETE")) {
-        throw new OperationException(415, "Send the request with Content-Type: application/json.");
+        throw new HttpFailure(415, "Send the request with Content-Type: application/json.");
       }
       return;
     }

@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -1,9 +1,10 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.ops.AmqpLoginException;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterAuthorizedOperations;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.KafkaClusterClient;
@@ -193,7 +194,7 @@ public final class UserSession {
     try {
       allowed = !hasKafka() || clusterPermissions().alter();
     } catch (OperationException e) {
-      if (e.status() != 503) {
+      if (e.kind() != Kind.UNAVAILABLE) {
         throw e;
       }
       throw OperationException.unavailable(

@@ -1,8 +1,8 @@
 package io.castellan.server.console.web;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpTarget;
-import io.castellan.server.ops.OperationException;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.zookeeper;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ZooKeeperClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.zk.protocol.data.Stat;

@@ -1,8 +1,8 @@
 package io.castellan.server.console.zookeeper;
 
 import io.castellan.server.console.web.ListPage;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ZnodeChildPageCollector;
 import io.castellan.server.ops.client.ZnodePaths;
 import io.castellan.server.ops.client.ZooKeeperClient;

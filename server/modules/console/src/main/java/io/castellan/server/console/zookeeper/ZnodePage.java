@@ -1,6 +1,7 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.ops.client.ZnodePaths;
 import io.castellan.server.ops.client.ZooKeeperClient;
@@ -33,11 +34,11 @@ public record ZnodePage(
       ZnodeDetails znode = ZnodeDetails.fetch(zooKeeper, selection);
       return new ZnodePage(path, zooKeeper.principal(), kafka.contains(path), znode, null, false);
     } catch (OperationException e) {
-      if (e.status() != 403 && e.status() != 404) {
+      if (e.kind() != Kind.FORBIDDEN && e.kind() != Kind.NOT_FOUND) {
         throw e;
       }
       return new ZnodePage(
-          path, zooKeeper.principal(), false, null, e.getMessage(), e.status() == 403);
+          path, zooKeeper.principal(), false, null, e.getMessage(), e.kind() == Kind.FORBIDDEN);
     }
   }
 

@@ -8,8 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.console.health.LinkedProblem;
 import io.castellan.server.console.history.MetricChartData;
+import io.castellan.server.console.web.HttpFailure;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.http.HttpApi;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ManagementClient;
 import io.castellan.server.ops.health.HealthStatus;
 import java.io.IOException;
@@ -114,8 +115,8 @@ class AmqpResponsesTest {
     var move = new QueueMessages.Move("v", "q", 1);
     assertEquals(
         501,
-        assertThrows(OperationException.class, () -> QueueMessages.moveBack(rabbit, move))
-            .status());
+        HttpFailure.statusOf(
+            assertThrows(OperationException.class, () -> QueueMessages.moveBack(rabbit, move))));
   }
 
   /** Returns a client of a server that responds only to the given paths. */

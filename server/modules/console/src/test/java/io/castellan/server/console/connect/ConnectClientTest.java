@@ -8,7 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.castellan.server.config.HttpUrl;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.console.web.HttpFailure;
+import io.castellan.server.failure.OperationException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -115,7 +116,7 @@ class ConnectClientTest {
 
   private static void assertFails(int status, String reason, Runnable call) {
     OperationException failure = assertThrows(OperationException.class, call::run);
-    assertEquals(status, failure.status());
+    assertEquals(status, HttpFailure.statusOf(failure));
     assertTrue(failure.getMessage().contains(reason), failure.getMessage());
     assertFalse(failure.getMessage().contains("s3cr3t"));
   }

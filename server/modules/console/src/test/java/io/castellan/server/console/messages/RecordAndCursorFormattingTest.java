@@ -5,7 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.console.web.HttpFailure;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.records.JsonIndenter;
 import io.castellan.server.ops.records.KeyValueDisplayFormat;
 import io.netty.buffer.Unpooled;
@@ -81,7 +82,8 @@ class RecordAndCursorFormattingTest {
     assertEquals(positions, codec.decode(cursor));
     assertEquals(
         410,
-        assertThrows(OperationException.class, () -> new CursorCodec().decode(cursor)).status());
+        HttpFailure.statusOf(
+            assertThrows(OperationException.class, () -> new CursorCodec().decode(cursor))));
   }
 
   private static RecordFieldDisplayText content(byte[] bytes, int maxBytes) {

@@ -3,7 +3,7 @@ package io.castellan.server.console.web;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import java.time.DayOfWeek;
 import java.util.List;
 import java.util.Map;
@@ -94,7 +94,7 @@ class HttpParameterBinderTest {
 
   private static void assertRejected(String message, String json) {
     OperationException failure = assertThrows(OperationException.class, () -> bindJson(json));
-    assertEquals(400, failure.status());
+    assertEquals(400, HttpFailure.statusOf(failure));
     assertEquals(message, failure.getMessage());
   }
 

@@ -1,6 +1,6 @@
 package io.castellan.server.command.records;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.records.FieldEncoding;
 import io.castellan.server.ops.records.RecordText;
 import io.castellan.server.ops.schemas.RegistryClient;

@@ -9,9 +9,8 @@ import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.lane.ShutdownInterrupt;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.records.OutgoingRecord;
 import io.castellan.server.ops.records.TopicLeaders;
@@ -173,7 +172,7 @@ public final class ProduceCommand implements CommandAction {
           writer.add(parser.parse(number, line, nowMs));
         }
       }
-    } catch (IOException | OperationException | ClusterException | ConfigException e) {
+    } catch (IOException | OperationException | ConfigException e) {
       writer.fail(number, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       writer.onInterrupt();

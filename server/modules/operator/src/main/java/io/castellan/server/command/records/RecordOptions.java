@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.records.FieldEncoding;
 import io.castellan.server.ops.records.TopicLeaders;
 import java.util.List;

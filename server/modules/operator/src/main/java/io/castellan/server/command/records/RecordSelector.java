@@ -2,8 +2,8 @@ package io.castellan.server.command.records;
 
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.server.cli.Terminal;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.records.Decoded;
 import io.castellan.server.ops.records.FieldEncoding;
 import io.castellan.server.ops.records.FilterCandidate;
@@ -72,8 +72,8 @@ final class RecordSelector {
       }
       return matches;
     } catch (OperationException e) {
-      throw new OperationException(
-          e.status(), place(id, record) + e.getMessage() + " To read the stored bytes, use --raw.");
+      throw e.withMessage(
+          place(id, record) + e.getMessage() + " To read the stored bytes, use --raw.");
     }
   }
 

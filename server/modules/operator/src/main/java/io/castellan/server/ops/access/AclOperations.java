@@ -7,7 +7,6 @@ import io.castellan.server.kafkaclient.admin.AclBinding.ResourceType;
 import io.castellan.server.kafkaclient.admin.AclCalls;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -48,7 +47,7 @@ public record AclOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
     if (result.error().is(ErrorCode.SECURITY_DISABLED)) {
       return Optional.empty();
     }
-    KafkaErrorTranslator.check(result.error(), "list ACLs");
+    result.error().check("list ACLs");
     List<AclBinding> acls =
         result.value().stream().map(AclBinding::of).filter(Objects::nonNull).sorted(ORDER).toList();
     if (acls.size() < result.value().size()) {
@@ -74,7 +73,7 @@ public record AclOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
               ? ""
               : " %s, although %s of %s were created"
                   .formatted(acls.get(i).describe(), created, acls.size());
-      KafkaErrorTranslator.check(errors.get(i), "create the ACL" + which);
+      errors.get(i).check("create the ACL" + which);
     }
     await(acls, true);
   }
@@ -106,7 +105,7 @@ public record AclOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
         onDeleted.accept(acls.get(i));
       }
     }
-    results.forEach(result -> KafkaErrorTranslator.check(result.error(), "delete the ACL"));
+    results.forEach(result -> result.error().check("delete the ACL"));
     await(acls, false);
   }
 

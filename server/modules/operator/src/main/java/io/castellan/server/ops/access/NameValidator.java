@@ -1,6 +1,6 @@
 package io.castellan.server.ops.access;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 
 /** Validates the names in ACLs, SCRAM credentials and quotas before they are stored or logged. */
 public final class NameValidator {

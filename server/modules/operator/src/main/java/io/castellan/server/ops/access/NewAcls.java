@@ -1,12 +1,12 @@
 package io.castellan.server.ops.access;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclBinding.Operation;
 import io.castellan.server.kafkaclient.admin.AclBinding.PatternType;
 import io.castellan.server.kafkaclient.admin.AclBinding.Permission;
 import io.castellan.server.kafkaclient.admin.AclBinding.ResourceType;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;

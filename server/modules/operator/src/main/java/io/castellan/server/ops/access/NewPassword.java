@@ -1,8 +1,8 @@
 package io.castellan.server.ops.access;
 
 import io.castellan.server.auth.ScramHash;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,11 @@
 package io.castellan.server.ops.access;
 
 import io.castellan.server.auth.ScramHash;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
-import io.castellan.server.kafkaclient.admin.ClusterAdmin;
 import io.castellan.server.kafkaclient.admin.ScramCalls;
 import io.castellan.server.kafkaclient.admin.ScramCalls.ScramUser;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.Comparator;
 import java.util.List;
@@ -19,7 +18,7 @@ import java.util.function.Predicate;
 public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   public static List<ScramUser> list(KafkaClusterClient kafka) {
-    return kafka.ask(ClusterAdmin::scramUsers).stream()
+    return kafka.admin().scramUsers().stream()
         .sorted(Comparator.comparing(ScramUser::name).thenComparing(ScramUser::mechanism))
         .toList();
   }
@@ -43,8 +42,7 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
             try {
               set(each, iterations);
             } catch (OperationException e) {
-              throw new OperationException(
-                  e.status(),
+              throw e.withMessage(
                   e.getMessage()
                       + " The new password is already valid for "
                       + each.mechanism()
@@ -58,8 +56,7 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   private void set(NewPassword password, int iterations) {
     ScramHash hash = NewPassword.hashOf(password.mechanism());
-    kafka.change(
-        admin -> admin.setPassword(password.name(), hash, password.password(), iterations));
+    kafka.admin().setPassword(password.name(), hash, password.password(), iterations);
     await(
         users -> users.contains(new ScramUser(password.name(), password.mechanism(), iterations)));
   }
@@ -70,7 +67,7 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
         mechanisms,
         mechanism -> mechanism,
         mechanism -> {
-          kafka.change(admin -> admin.deletePassword(name, NewPassword.hashOf(mechanism)));
+          kafka.admin().deletePassword(name, NewPassword.hashOf(mechanism));
           await(
               users ->
                   users.stream()
@@ -89,7 +86,7 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
       try {
         change.accept(credential);
       } catch (OperationException e) {
-        throw new OperationException(e.status(), e.getMessage() + done);
+        throw e.withMessage(e.getMessage() + done);
       }
       done.append(" The change was made for ").append(mechanism.apply(credential)).append('.');
     }

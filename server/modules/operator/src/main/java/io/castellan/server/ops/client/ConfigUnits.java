@@ -1,6 +1,6 @@
 package io.castellan.server.ops.client;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.math.BigDecimal;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.client.EnsembleMember.Role;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.zkclient.ZkOperationResult;

@@ -1,6 +1,7 @@
 package io.castellan.server.ops.client;
 
 import io.castellan.server.config.HostPort;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.net.Dialer;
 import io.castellan.server.net.NettyTransport;
 import io.netty.bootstrap.Bootstrap;
@@ -76,8 +77,7 @@ public final class FourLetterWordClient {
     Map<HostPort, CompletableFuture<Response>> pending = new LinkedHashMap<>();
     servers.forEach(server -> pending.computeIfAbsent(server, key -> send(word, key)));
     Map<HostPort, Response> responses = new LinkedHashMap<>();
-    pending.forEach(
-        (server, response) -> responses.put(server, KafkaClusterClient.await(response)));
+    pending.forEach((server, response) -> responses.put(server, ClusterClient.await(response)));
     return responses;
   }
 

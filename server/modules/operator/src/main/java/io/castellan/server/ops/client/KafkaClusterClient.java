@@ -1,11 +1,10 @@
 package io.castellan.server.ops.client;
 
-import static io.castellan.server.ops.client.KafkaErrorTranslator.translating;
-
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
@@ -14,17 +13,14 @@ import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ClusterAdmin;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
-import io.castellan.server.ops.OperationException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
- * The {@link ClusterClient} of one principal. Thread-safe. Failures are thrown as {@link
- * OperationException}.
+ * The {@link ClusterClient} and the {@link ClusterAdmin} of one principal. Thread-safe.
  *
  * <p>The console must never send a request that makes the broker wait, such as a Fetch with a wait
  * time. All its anonymous users share one client, and a broker handles the requests of a connection
@@ -56,33 +52,22 @@ public final class KafkaClusterClient implements AutoCloseable {
     this.admin = new ClusterAdmin(cluster, retryMs);
   }
 
-  /** Returns the result of calls to the admin client. */
-  public <T> T ask(Function<ClusterAdmin, T> calls) {
-    return translating(() -> calls.apply(admin));
+  public ClusterAdmin admin() {
+    return admin;
   }
 
-  /** Makes calls to the admin client that have no result. */
-  public void change(Consumer<ClusterAdmin> calls) {
-    try {
-      calls.accept(admin);
-    } catch (ClusterException e) {
-      throw KafkaErrorTranslator.translate(e);
-    }
-  }
-
-  /** Returns the client itself, for use within {@link KafkaErrorTranslator#translating}. */
   public ClusterClient cluster() {
     return cluster;
   }
 
   /** Returns the live brokers and all topics that the user may describe. */
   public Metadata.Response allMetadata() {
-    return translating(cluster::allMetadata);
+    return cluster.allMetadata();
   }
 
   /** Returns the live brokers and the given topics, each of which may have an error code. */
   public Metadata.Response metadata(Collection<String> topics) {
-    return translating(() -> cluster.metadata(topics));
+    return cluster.metadata(topics);
   }
 
   /** Returns the metadata of one topic, which must exist and be visible to the user. */
@@ -93,14 +78,14 @@ public final class KafkaClusterClient implements AutoCloseable {
               + " and hyphens.");
     }
     Metadata.Response.Topic topic = metadata(List.of(name)).topics().get(0);
-    KafkaErrorTranslator.check(topic.errorCode(), null, "describe topic " + name);
+    ClusterException.check(topic.errorCode(), null, "describe topic " + name);
     return topic;
   }
 
   /** Returns the value of one key of a topic's config, which is empty if it has none. */
   public String topicConfig(String topic, String key) {
     var config = sendToAnyBroker(ConfigCalls.describe(ConfigTarget.topic(topic), List.of(key)));
-    KafkaErrorTranslator.check(config.error(), "read " + key + " of topic " + topic);
+    config.error().check("read " + key + " of topic " + topic);
     return config.value(key).orElse("");
   }
 
@@ -122,12 +107,12 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   /** Sends a request that any broker can serve, trying one broker after another. */
   public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
-    return translating(() -> cluster.sendToAnyBroker(call));
+    return cluster.sendToAnyBroker(call);
   }
 
   /** Sends a request to one broker and waits for the result. */
   public <T> T send(int brokerId, KafkaCall<?, T> call) {
-    return await(sendAsync(brokerId, call));
+    return cluster.send(brokerId, call);
   }
 
   /**
@@ -138,47 +123,25 @@ public final class KafkaClusterClient implements AutoCloseable {
    */
   public <T> Map<Integer, T> sendToEach(
       Map<Integer, ? extends KafkaCall<?, T>> calls, Consumer<String> onFailure) {
-    return sendToEach(calls, false, onFailure);
-  }
-
-  /**
-   * Like {@link #sendToEach(Map, Consumer)}.
-   *
-   * @param searches whether the requests search the logs, which may be in remote storage
-   */
-  <T> Map<Integer, T> sendToEach(
-      Map<Integer, ? extends KafkaCall<?, T>> calls, boolean searches, Consumer<String> onFailure) {
-    return translating(
-        () ->
-            cluster.sendToEach(
-                calls,
-                searches,
-                failure -> onFailure.accept(KafkaErrorTranslator.translate(failure).getMessage())));
+    return cluster.sendToEach(calls, false, failure -> onFailure.accept(failure.getMessage()));
   }
 
   /** Like {@link #sendToEach(Map, Consumer)}, but a broker without the API is just left out. */
   public <T> Map<Integer, T> sendWhereSupported(
       Map<Integer, ? extends KafkaCall<?, T>> calls, Consumer<String> onFailure) {
-    return translating(
-        () ->
-            cluster.sendToEach(
-                calls,
-                false,
-                failure -> {
-                  if (failure.error() != ErrorCode.UNSUPPORTED_VERSION) {
-                    onFailure.accept(KafkaErrorTranslator.translate(failure).getMessage());
-                  }
-                }));
+    return cluster.sendToEach(
+        calls,
+        false,
+        failure -> {
+          if (failure.error() != ErrorCode.UNSUPPORTED_VERSION) {
+            onFailure.accept(failure.getMessage());
+          }
+        });
   }
 
   /** Sends a request to one broker. It blocks only to look up a broker that is not yet known. */
   public <T> CompletableFuture<T> sendAsync(int brokerId, KafkaCall<?, T> call) {
-    return translating(() -> cluster.sendAsync(brokerId, call, false));
-  }
-
-  /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
-  public static <T> T await(CompletableFuture<T> result) {
-    return translating(() -> ClusterClient.await(result));
+    return cluster.sendAsync(brokerId, call, false);
   }
 
   @Override

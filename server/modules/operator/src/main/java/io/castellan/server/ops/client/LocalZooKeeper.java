@@ -1,6 +1,7 @@
 package io.castellan.server.ops.client;
 
 import io.castellan.server.config.HostPort;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.client.FourLetterWordClient.Response;
 import java.io.IOException;
@@ -49,7 +50,7 @@ public record LocalZooKeeper(LocalServerStatusProvider servers) {
       return new Response("", false, "it is not running");
     }
     String text =
-        KafkaClusterClient.await(
+        ClusterClient.await(
             output.completeOnTimeout("", FourLetterWordClient.TIMEOUT_SECONDS, TimeUnit.SECONDS));
     int limit = FourLetterWordClient.MAX_RESPONSE_BYTES;
     if (text.length() > limit) {

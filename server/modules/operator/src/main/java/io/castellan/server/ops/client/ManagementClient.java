@@ -2,10 +2,11 @@ package io.castellan.server.ops.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.ops.AmqpLoginException;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
 import java.io.IOException;
 import java.util.Map;
@@ -124,7 +125,7 @@ public final class ManagementClient {
     }
     return status == 404 && reason.equals("Not Found.")
         ? OperationException.notFound("It does not exist, or is in a vhost that you may not use.")
-        : new OperationException(status, "The AMQP server refused this: " + reason);
+        : new OperationException(Kind.ofRefusal(status), "The AMQP server refused this: " + reason);
   }
 
   private static String reason(HttpApi.Response response) {
@@ -140,7 +141,7 @@ public final class ManagementClient {
     try {
       return new ApiValue(JsonMappers.DEFAULT.readTree(response.body()));
     } catch (JsonProcessingException e) {
-      throw new OperationException(502, "The response of the management API is not JSON.");
+      throw OperationException.badResponse("The response of the management API is not JSON.");
     }
   }
 }

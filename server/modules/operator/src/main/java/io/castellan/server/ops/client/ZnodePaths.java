@@ -1,6 +1,6 @@
 package io.castellan.server.ops.client;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 
 /** Validates, splits and joins znode paths. */
 public final class ZnodePaths {

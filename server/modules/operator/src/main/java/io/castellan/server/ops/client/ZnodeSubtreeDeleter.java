@@ -1,6 +1,6 @@
 package io.castellan.server.ops.client;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.data.Stat;
@@ -51,7 +51,7 @@ public final class ZnodeSubtreeDeleter {
       } catch (OperationException e) {
         String progress =
             " " + NumberAndTimeFormatter.count(deleted, "znode") + " had been deleted before that.";
-        throw deleted == 0 ? e : new OperationException(e.status(), e.getMessage() + progress);
+        throw deleted == 0 ? e : e.withMessage(e.getMessage() + progress);
       }
       deleted = end;
     }

@@ -1,6 +1,6 @@
 package io.castellan.server.ops.client;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.client.ZooKeeperSession.Operation;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.zkclient.ZkClient;

@@ -1,6 +1,6 @@
 package io.castellan.server.ops.client;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.zk.protocol.data.Id;

@@ -1,12 +1,14 @@
 package io.castellan.server.ops.groups;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.OffsetCalls;
 import io.castellan.server.kafkaclient.admin.OffsetCalls.FetchedOffsets;
 import io.castellan.server.lag.Position;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -32,8 +34,6 @@ final class CommittedOffsets {
   private static final int GROUPS_PER_REQUEST = 50;
 
   /** The status of the failure if the broker supports no usable version of a Kafka API. */
-  private static final int UNSUPPORTED = 501;
-
   private CommittedOffsets() {}
 
   private record Batch(
@@ -129,9 +129,9 @@ final class CommittedOffsets {
   /** Falls back to one request per group for a broker before Kafka 3.0 (KIP-709). */
   private static List<FetchedOffsets> await(KafkaClusterClient kafka, Batch batch, boolean share) {
     try {
-      return KafkaClusterClient.await(batch.results());
+      return ClusterClient.await(batch.results());
     } catch (OperationException e) {
-      if (e.status() != UNSUPPORTED) {
+      if (e.kind() != Kind.UNSUPPORTED) {
         throw e;
       }
     }
@@ -145,6 +145,6 @@ final class CommittedOffsets {
     for (String groupId : batch.groupIds()) {
       pending.add(kafka.sendAsync(batch.coordinatorId(), OffsetCalls.fetch(groupId)));
     }
-    return pending.stream().map(KafkaClusterClient::await).toList();
+    return pending.stream().map(ClusterClient::await).toList();
   }
 }

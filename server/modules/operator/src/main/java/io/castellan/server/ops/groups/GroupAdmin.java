@@ -1,10 +1,9 @@
 package io.castellan.server.ops.groups;
 
-import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
-
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
-import io.castellan.server.ops.OperationException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
@@ -89,7 +88,7 @@ public interface GroupAdmin {
     try {
       return load(id);
     } catch (OperationException e) {
-      if (e.status() != HTTP_NOT_FOUND) {
+      if (e.kind() != Kind.NOT_FOUND) {
         throw e;
       }
       return null;

@@ -2,6 +2,7 @@ package io.castellan.server.ops.groups;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -9,9 +10,7 @@ import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.GroupCalls;
 import io.castellan.server.kafkaclient.admin.OffsetCalls;
 import io.castellan.server.lag.Position;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -49,9 +48,7 @@ public final class KafkaGroupAdmin implements GroupAdmin {
       onFailure.accept(
           "A partition of " + OFFSETS_TOPIC + " has no leader, so its groups are not available.");
     }
-    return kafka
-        .ask(admin -> admin.groups(brokers, failure -> onFailure.accept(failure.getMessage())))
-        .stream()
+    return kafka.admin().groups(brokers, failure -> onFailure.accept(failure.getMessage())).stream()
         .map(
             group ->
                 new ListedGroup(
@@ -130,7 +127,7 @@ public final class KafkaGroupAdmin implements GroupAdmin {
         kafka
             .send(group.coordinatorId(), ConsumerGroupDescriber.of(group.type(), List.of(id)))
             .get(0);
-    KafkaErrorTranslator.check(result.errorCode(), null, "describe group " + id);
+    ClusterException.check(result.errorCode(), null, "describe group " + id);
     Map<String, Map<PartitionId, Position>> fetched = new HashMap<>();
     Set<String> failures = new LinkedHashSet<>();
     forEachOffsets(List.of(group), fetched::put, failure -> failures.add(failure.message()));
@@ -163,7 +160,7 @@ public final class KafkaGroupAdmin implements GroupAdmin {
             .get(0)
             .errorCode();
     if (error == ErrorCode.GROUP_AUTHORIZATION_FAILED.code()) {
-      KafkaErrorTranslator.check(error, null, "describe group " + id);
+      ClusterException.check(error, null, "describe group " + id);
     }
     throw failures.isEmpty()
         ? OperationException.notFound(
@@ -183,15 +180,14 @@ public final class KafkaGroupAdmin implements GroupAdmin {
             ? OffsetCalls.alterShare(group.id(), offsets)
             : OffsetCalls.commit(group.id(), commits);
     Map<PartitionId, AdminError> errors = new TreeMap<>();
-    errors.putAll(kafka.ask(admin -> admin.askCoordinator(group.id(), call, AdminError::first)));
+    errors.putAll(kafka.admin().askCoordinator(group.id(), call, AdminError::first));
     errors.values().removeIf(error -> !error.failed());
     if (errors.isEmpty()) {
       return;
     }
     AdminError error = AdminError.first(errors);
     rejectIfActive(group, error, "reset the offsets of");
-    KafkaErrorTranslator.check(
-        error,
+    error.check(
         "reset the offset of "
             + Collections.min(errors.keySet())
             + (errors.size() > 1
@@ -215,18 +211,18 @@ public final class KafkaGroupAdmin implements GroupAdmin {
               .formatted(group.id(), topic));
     }
     rejectIfActive(group, error, "delete offsets of");
-    KafkaErrorTranslator.check(error, "delete the offsets of group " + group.id() + " in " + topic);
+    error.check("delete the offsets of group " + group.id() + " in " + topic);
   }
 
   @Override
   public void delete(ListedGroup group) {
     AdminError error = change(group, GroupCalls.delete(group.id()));
     rejectIfActive(group, error, "delete");
-    KafkaErrorTranslator.check(error, "delete group " + group.id());
+    error.check("delete group " + group.id());
   }
 
   private AdminError change(ListedGroup group, KafkaCall<?, AdminError> call) {
-    return kafka.ask(admin -> admin.askCoordinator(group.id(), call, error -> error));
+    return kafka.admin().askCoordinator(group.id(), call, error -> error);
   }
 
   /** Throws if the error shows that a member has joined since the group was found to be empty. */

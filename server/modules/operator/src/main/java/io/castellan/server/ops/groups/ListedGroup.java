@@ -1,6 +1,6 @@
 package io.castellan.server.ops.groups;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 
 /**
  * A group as a {@link GroupAdmin} lists it.

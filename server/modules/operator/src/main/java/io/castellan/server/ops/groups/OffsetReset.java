@@ -1,9 +1,9 @@
 package io.castellan.server.ops.groups;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.text.NumberAndTimeFormatter;

@@ -1,9 +1,9 @@
 package io.castellan.server.ops.groups;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.lag.Position;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ZnodePaths;
 import io.castellan.server.ops.client.ZnodeSubtreeDeleter;
 import io.castellan.server.ops.client.ZooKeeperClient;

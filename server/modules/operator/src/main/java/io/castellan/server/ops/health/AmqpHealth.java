@@ -9,8 +9,9 @@ import static io.castellan.server.ops.health.ClusterProblemKind.SHOVELS_TERMINAT
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.ops.AmqpLoginException;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ApiValue;
 import io.castellan.server.ops.client.ManagementClient;
 import io.castellan.server.ops.health.AffectedResource.ResourceKind;
@@ -116,7 +117,7 @@ public record AmqpHealth(
     try {
       return client.get("/nodes").map(Node::of);
     } catch (OperationException e) {
-      if (e.status() != 403) {
+      if (e.kind() != Kind.FORBIDDEN) {
         throw e;
       }
       skipped.add(
@@ -175,7 +176,7 @@ public record AmqpHealth(
       return client.get("/shovels").stream().toList();
     } catch (OperationException e) {
       // A server without the plug-in has no such route.
-      if (e.status() != 404) {
+      if (e.kind() != Kind.NOT_FOUND) {
         skipped.add(
             new SkippedHealthCheck("Shovels", e.getMessage(), SHOVELS_TERMINATED, SHOVELS_STUCK));
       }

@@ -2,9 +2,11 @@ package io.castellan.server.ops.health;
 
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.admin.PartitionCalls;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.health.BrokerHealth.LogDir;
 import java.util.HashMap;
@@ -46,10 +48,10 @@ final class BrokerReachabilityProbe {
     pending.forEach(
         (brokerId, result) -> {
           try {
-            logDirs.put(brokerId, KafkaClusterClient.await(result));
+            logDirs.put(brokerId, ClusterClient.await(result));
           } catch (OperationException e) {
             // A managed service has responded that it lacks the API.
-            if (e.status() != 501) {
+            if (e.kind() != Kind.UNSUPPORTED) {
               failures.put(brokerId, e.getMessage());
             }
           }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.health.QuorumView;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.MetadataCalls;
@@ -12,9 +13,7 @@ import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -111,8 +110,7 @@ record BrokerSurvey(
   }
 
   private <T> Map<Integer, T> askAll(KafkaCall<?, T> call) {
-    return KafkaErrorTranslator.translating(
-        () -> kafka.cluster().sendToAll(responding(), id -> call));
+    return kafka.cluster().sendToAll(responding(), id -> call);
   }
 
   private static List<Integer> ids(Metadata.Response view) {

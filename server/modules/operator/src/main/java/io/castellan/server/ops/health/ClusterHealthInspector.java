@@ -10,8 +10,9 @@ import static io.castellan.server.ops.health.ClusterProblemKind.NO_QUORUM;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.ops.LocalServerStatusProvider;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterAuthorizedOperations;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.EnsembleStatus;
@@ -107,7 +108,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
       }
       return withKafka(kafka, metadata, mayDescribeCluster);
     } catch (OperationException e) {
-      if (e.status() == 401 && requiresLogin) {
+      if (e.kind() == Kind.UNAUTHENTICATED && requiresLogin) {
         throw e;
       }
       return withoutKafka(e.getMessage());
@@ -119,7 +120,9 @@ public final class ClusterHealthInspector implements AutoCloseable {
       return ClusterAuthorizedOperations.fetch(kafka).describe();
     } catch (OperationException e) {
       // Event Hubs does not tell, and has nothing that the permission would show.
-      if (e.status() == 501 && !requiresLogin && !kafka.supports(ApiKey.DESCRIBE_LOG_DIRS)) {
+      if (e.kind() == Kind.UNSUPPORTED
+          && !requiresLogin
+          && !kafka.supports(ApiKey.DESCRIBE_LOG_DIRS)) {
         return true;
       }
       throw e;
@@ -264,7 +267,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
       }
       return quorum;
     } catch (OperationException e) {
-      String reason = e.status() == 501 ? NEEDS_ZOOKEEPER : e.getMessage();
+      String reason = e.kind() == Kind.UNSUPPORTED ? NEEDS_ZOOKEEPER : e.getMessage();
       skipped.add(
           new SkippedHealthCheck(
               "The ensemble",

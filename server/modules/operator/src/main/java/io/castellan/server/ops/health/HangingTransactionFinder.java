@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeTransactions;
 import io.castellan.kafka.protocol.message.ListTransactions;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -13,9 +14,7 @@ import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.TransactionCalls;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -175,7 +174,7 @@ final class HangingTransactionFinder {
       KafkaClusterClient kafka, List<Integer> brokers) {
     Metadata.Response.Topic log = kafka.metadata(List.of("__transaction_state")).topics().get(0);
     if (log.errorCode() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code()) {
-      KafkaErrorTranslator.check(log.errorCode(), null, "describe topic __transaction_state");
+      ClusterException.check(log.errorCode(), null, "describe topic __transaction_state");
     }
     Map<Integer, Integer> leaders = new HashMap<>();
     log.partitions().forEach(each -> leaders.put(each.partitionIndex(), each.leaderId()));
@@ -256,12 +255,11 @@ final class HangingTransactionFinder {
     Set<Long> unlisted = new HashSet<>(producerIds);
     for (int broker : brokers) {
       ListTransactions.Response listed = kafka.send(broker, TransactionCalls.list(producerIds));
-      KafkaErrorTranslator.check(
-          listed.errorCode(), null, "list the transactions of broker " + broker);
+      ClusterException.check(listed.errorCode(), null, "list the transactions of broker " + broker);
       listed.transactionStates().forEach(state -> unlisted.remove(state.producerId()));
       for (DescribeTransactions.Response.TransactionState state : describe(kafka, broker, listed)) {
         if (state.errorCode() != ErrorCode.TRANSACTIONAL_ID_NOT_FOUND.code()) {
-          KafkaErrorTranslator.check(state.errorCode(), null, "describe a transaction");
+          ClusterException.check(state.errorCode(), null, "describe a transaction");
         }
         for (DescribeTransactions.Response.TopicData topic : state.topics()) {
           for (int index : topic.partitions()) {

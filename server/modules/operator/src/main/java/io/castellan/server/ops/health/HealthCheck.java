@@ -2,9 +2,9 @@ package io.castellan.server.ops.health;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.config.HttpUrl;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.ops.AmqpLoginException;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -30,8 +30,8 @@ public record KraftStatus(
 
   static KraftStatus fetch(KafkaClusterClient kafka, MetadataQuorumProbe probe) {
     if (!kafka.supports(ApiKey.DESCRIBE_QUORUM)) {
-      throw new OperationException(
-          501, "This cluster keeps its metadata in ZooKeeper, so it has no metadata quorum.");
+      throw OperationException.unsupported(
+          "This cluster keeps its metadata in ZooKeeper, so it has no metadata quorum.");
     }
     // These come first, because a DescribeQuorum without a leader holds up its connection.
     ApiVersions.Response versions = kafka.apiVersions();

@@ -3,11 +3,13 @@ package io.castellan.server.ops.health;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -54,15 +56,12 @@ final class MetadataQuorumProbe {
       return null;
     }
     CompletableFuture<DescribeQuorum.Response> request =
-        KafkaErrorTranslator.translating(
-            () ->
-                kafka
-                    .cluster()
-                    .sendAsync(
-                        reachable.get(reachable.size() - 1), MetadataCalls.quorum(), separate));
+        kafka
+            .cluster()
+            .sendAsync(reachable.get(reachable.size() - 1), MetadataCalls.quorum(), separate);
     DescribeQuorum.Response response;
     try {
-      response = KafkaClusterClient.await(BrokerReachabilityProbe.withTimeout(request));
+      response = ClusterClient.await(BrokerReachabilityProbe.withTimeout(request));
     } catch (OperationException e) {
       if (request.isDone()) {
         throw e;
@@ -87,12 +86,12 @@ final class MetadataQuorumProbe {
     try {
       response = kafka.sendToAnyBroker(MetadataCalls.registeredBrokers());
     } catch (OperationException e) {
-      if (e.status() == 501) {
+      if (e.kind() == Kind.UNSUPPORTED) {
         return null;
       }
       throw e;
     }
-    KafkaErrorTranslator.check(
+    ClusterException.check(
         response.errorCode(), response.errorMessage(), "list the fenced brokers");
     return response.brokers().stream()
         .filter(DescribeCluster.Response.Broker::isFenced)
@@ -109,7 +108,7 @@ final class MetadataQuorumProbe {
     if (error == ErrorCode.NOT_LEADER_OR_FOLLOWER || error == ErrorCode.REQUEST_TIMED_OUT) {
       return true;
     }
-    KafkaErrorTranslator.check(errorCode, message, "describe the metadata quorum");
+    ClusterException.check(errorCode, message, "describe the metadata quorum");
     return false;
   }
 }

@@ -1,9 +1,9 @@
 package io.castellan.server.ops.health;
 
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionHealth;
 import io.castellan.server.text.NumberAndTimeFormatter;

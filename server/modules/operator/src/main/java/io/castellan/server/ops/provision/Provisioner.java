@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.RequestBatches;
@@ -18,12 +20,10 @@ import io.castellan.server.kafkaclient.admin.ScramCalls.ScramUser;
 import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
 import io.castellan.server.kafkaclient.admin.TopicDraft;
 import io.castellan.server.ops.LocalServerStatusProvider;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.access.AclOperations;
 import io.castellan.server.ops.access.NewPassword;
 import io.castellan.server.ops.access.UserOperations;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.ops.topics.ListedTopic;
 import io.castellan.server.ops.topics.TopicAlteration;
 import io.castellan.server.ops.topics.TopicGuard;
@@ -50,8 +50,14 @@ public final class Provisioner {
   /** A guess at the broker's {@code num.partitions}, to size the requests. */
   private static final int DEFAULT_PARTITIONS = 50;
 
-  /** The statuses of an operation that may succeed after a restart or a concurrent change. */
-  private static final Set<Integer> TRANSIENT = Set.of(404, 409, 502, 503);
+  /** The failures of an operation that may succeed after a restart or a concurrent change. */
+  private static final Set<Kind> TRANSIENT =
+      Set.of(
+          Kind.NOT_FOUND,
+          Kind.CONFLICT,
+          Kind.BAD_RESPONSE,
+          Kind.RESPONSE_TOO_LARGE,
+          Kind.UNAVAILABLE);
 
   /** What the cluster should have. Each user has a password for each of its mechanisms. */
   public record Wanted(
@@ -96,7 +102,7 @@ public final class Provisioner {
       applyAcls(barrier);
       applyTopics(barrier);
       applyUsers(barrier);
-    } catch (OperationException | ClusterException e) {
+    } catch (OperationException e) {
       obstacles.add(String.valueOf(e.getMessage()));
     }
     return List.copyOf(obstacles);
@@ -190,7 +196,7 @@ public final class Provisioner {
   }
 
   private void alter(Metadata.Response.Topic found, TopicDraft wanted, ChangeBarrier barrier) {
-    KafkaErrorTranslator.check(found.errorCode(), null, "describe topic " + wanted.name());
+    ClusterException.check(found.errorCode(), null, "describe topic " + wanted.name());
     ListedTopic topic = ListedTopic.of(found, LocalServerStatusProvider.NONE);
     if (wanted.replicas() != TopicDraft.DEFAULT
         && wanted.replicas() != topic.replicationFactor()
@@ -255,9 +261,10 @@ public final class Provisioner {
     try {
       change.run();
     } catch (OperationException e) {
-      if (TRANSIENT.contains(e.status())) {
+      if (TRANSIENT.contains(e.kind())) {
         throw e; // Each further item could cost a timeout.
-      } else if (e.getMessage().contains(ErrorCode.INVALID_REPLICATION_FACTOR.name())) {
+      } else if (e instanceof ClusterException refusal
+          && refusal.error() == ErrorCode.INVALID_REPLICATION_FACTOR) {
         obstacles.add(e.getMessage());
       } else {
         refuse.accept(e.getMessage());

@@ -18,7 +18,7 @@ import dev.cel.runtime.CelStandardFunctions;
 import dev.cel.runtime.CelStandardFunctions.StandardFunction;
 import dev.cel.runtime.CelVariableResolver;
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.regex.CostLimitedRegex;
 import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.InvalidSchemaException;

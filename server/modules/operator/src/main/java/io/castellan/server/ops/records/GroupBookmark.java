@@ -3,13 +3,13 @@ package io.castellan.server.ops.records;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.ClusterAdmin;
 import io.castellan.server.kafkaclient.admin.OffsetCalls;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import java.util.HashMap;
 import java.util.Map;
 

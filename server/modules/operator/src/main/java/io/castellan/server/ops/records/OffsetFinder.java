@@ -3,9 +3,9 @@ package io.castellan.server.ops.records;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.record.Record;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
-import io.castellan.server.ops.OperationException;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;

@@ -9,13 +9,14 @@ import io.castellan.kafka.protocol.record.EntryReader;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.ConsumerFetchSession;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.HashMap;
@@ -213,7 +214,7 @@ public final class RangeReader {
   private static TopicCalls.Fetched copy(PartitionId id, Fetch.Response.PartitionData data) {
     if (data.records() != null && data.records().sizeInBytes() > MAX_BATCH_BYTES) {
       throw new OperationException(
-          413,
+          Kind.TOO_LARGE,
           "Partition "
               + id
               + " has a batch of "
@@ -355,8 +356,7 @@ public final class RangeReader {
 
   private static OperationException unreadable(
       PartitionId id, FetchedBatch batch, @Nullable String reason) {
-    return new OperationException(
-        422,
+    return OperationException.unprocessable(
         "Cannot read offsets "
             + batch.firstOffset()
             + " to "

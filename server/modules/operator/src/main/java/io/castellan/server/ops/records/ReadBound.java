@@ -1,8 +1,8 @@
 package io.castellan.server.ops.records;
 
 import io.castellan.kafka.protocol.record.Record;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OffsetTimestampParser;
-import io.castellan.server.ops.OperationException;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,8 +1,9 @@
 package io.castellan.server.ops.records;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.json.JsonMappers;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.ops.schemas.SchemaLabels;
 import io.castellan.server.ops.topics.InternalTopics;
@@ -228,7 +229,7 @@ public final class RecordDecoder {
         lookupFailures.clear();
       }
       // Any data that starts with a zero byte seems to name a schema, so an unknown id is no alarm.
-      boolean unknown = e.status() == 404;
+      boolean unknown = e.kind() == Kind.NOT_FOUND;
       lookupFailures.put(
           id, unknown ? "The schema registry has no schema " + id + "." : e.getMessage());
       if (!unknown && warnings.size() < MAX_WARNINGS) {

@@ -1,7 +1,7 @@
 package io.castellan.server.ops.records;
 
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.regex.CostLimitedRegex;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;

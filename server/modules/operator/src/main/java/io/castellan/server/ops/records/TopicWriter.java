@@ -6,13 +6,13 @@ import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KeyPartitioner;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.ops.OperationException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -223,7 +223,7 @@ public final class TopicWriter {
     try {
       leaders.refresh();
       addPartitions();
-    } catch (ClusterException | OperationException e) {
+    } catch (OperationException e) {
       abandon(String.valueOf(e.getMessage()));
     }
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.ops.records;
 
-import io.castellan.server.ops.OperationException;
+import io.castellan.server.failure.OperationException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -46,8 +46,7 @@ public final class WorkTimer {
   void check() {
     lap(true);
     if (spentNanos > TimeUnit.SECONDS.toNanos(HARD_SECONDS)) {
-      throw new OperationException(
-          422,
+      throw OperationException.unprocessable(
           "The search was stopped, because one record batch took more than "
               + HARD_SECONDS
               + " s to decode and filter. Use a simpler filter.");

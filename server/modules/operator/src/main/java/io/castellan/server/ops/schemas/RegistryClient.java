@@ -2,11 +2,12 @@ package io.castellan.server.ops.schemas;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.json.JsonFactories;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.ops.ApiJson;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.UrlBuilder;
 import io.castellan.server.schemas.CompatibilityLevel;
 import io.castellan.server.schemas.Framing;
@@ -107,7 +108,7 @@ public final class RegistryClient {
     try {
       return version(subject, null);
     } catch (OperationException e) {
-      if (e.status() != 404) {
+      if (e.kind() != Kind.NOT_FOUND) {
         throw e;
       }
       subjects(); // A URL with a wrong path gets 404 for everything.
@@ -170,7 +171,7 @@ public final class RegistryClient {
         call("DELETE", path, "");
       } catch (OperationException e) {
         // A soft deletion must come first, and may have been made before.
-        if (e.status() != 404) {
+        if (e.kind() != Kind.NOT_FOUND) {
           throw e;
         }
       }
@@ -259,7 +260,8 @@ public final class RegistryClient {
             return found == null ? null : schemaText(found);
           });
     } catch (InvalidSchemaException e) {
-      throw new OperationException(422, sentence("The schema is not valid: " + e.getMessage()));
+      throw OperationException.unprocessable(
+          sentence("The schema is not valid: " + e.getMessage()));
     }
   }
 
@@ -276,8 +278,8 @@ public final class RegistryClient {
     String type = found.path("schemaType").asText("AVRO");
     if (!found.path("schema").isTextual()
         || Stream.of(SchemaType.values()).noneMatch(known -> known.name().equals(type))) {
-      throw new OperationException(
-          502, "The schema registry's response has no Avro, Protobuf or JSON schema.");
+      throw OperationException.badResponse(
+          "The schema registry's response has no Avro, Protobuf or JSON schema.");
     }
     return new SchemaText(
         SchemaType.valueOf(type),
@@ -306,7 +308,7 @@ public final class RegistryClient {
     try {
       return call(path, body);
     } catch (OperationException e) {
-      if (e.status() != 404) {
+      if (e.kind() != Kind.NOT_FOUND) {
         throw e;
       }
       return null;
@@ -332,8 +334,8 @@ public final class RegistryClient {
           response.status(), json.path("message").asText("HTTP status " + response.status()));
     }
     if (!json.isContainerNode() && !(method.equals("DELETE") && json.isInt())) {
-      throw new OperationException(
-          502, "The schema registry's response is not JSON, or is too large.");
+      throw OperationException.badResponse(
+          "The schema registry's response is not JSON, or is too large.");
     }
     return json;
   }
@@ -344,7 +346,7 @@ public final class RegistryClient {
       // A 401 of the console's own would end the user's session.
       case 401, 403 -> OperationException.forbidden("The schema registry refused this: " + reason);
       case 400, 404, 409, 413, 422 ->
-          new OperationException(status, "The schema registry says: " + reason);
+          new OperationException(Kind.ofRefusal(status), "The schema registry says: " + reason);
       default -> OperationException.unavailable("The schema registry failed: " + reason);
     };
   }

@@ -4,10 +4,10 @@ import static io.castellan.server.ops.schemas.RegistryClient.path;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.net.BlockingTaskThreadPools;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.schemas.RegistrySnapshot.Scope;
 import io.castellan.server.schemas.registry.core.Contexts;
 import java.util.HashSet;
@@ -67,7 +67,7 @@ public final class RegistryExport {
             try {
               scopes.put(name, ClusterClient.await(scope));
             } catch (OperationException e) {
-              if (e.status() >= 500) {
+              if (e.isServerFault()) {
                 throw e;
               }
               onUnread.accept(name, e.getMessage());
@@ -88,7 +88,7 @@ public final class RegistryExport {
           each -> each.path("subject").asText(),
           each -> each.path("aliases").forEach(alias -> names.add(alias.asText())));
     } catch (OperationException e) {
-      if (e.status() >= 500) {
+      if (e.isServerFault()) {
         throw e;
       }
       // A registry without this route has no aliases.
@@ -109,8 +109,8 @@ public final class RegistryExport {
     do {
       page = registry.newClient().call("GET", path + "&offset=" + offset, "");
       if (!page.isArray()) {
-        throw new OperationException(
-            502, registry + " does not respond as a schema registry does.");
+        throw OperationException.badResponse(
+            registry + " does not respond as a schema registry does.");
       }
       page.forEach(onItem);
       offset += page.size();

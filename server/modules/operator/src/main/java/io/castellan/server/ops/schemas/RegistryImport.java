@@ -5,8 +5,8 @@ import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.json.JsonMappers;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.schemas.RegistrySnapshot.Scope;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.registry.core.Contexts;
@@ -210,7 +210,7 @@ public final class RegistryImport {
       hasWritten = true;
       return true;
     } catch (OperationException e) {
-      if (e.status() >= 500) {
+      if (e.isServerFault()) {
         throw e;
       }
       onRefusal.accept(name, e.getMessage());

@@ -2,8 +2,8 @@ package io.castellan.server.ops.schemas;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.json.JsonMappers;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaText;

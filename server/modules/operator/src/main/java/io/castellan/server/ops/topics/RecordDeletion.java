@@ -1,14 +1,13 @@
 package io.castellan.server.ops.topics;
 
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.ops.OpenApiDescription;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.KafkaErrorTranslator;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +40,7 @@ public record RecordDeletion(
     try {
       results.forEach(RecordDeletion::check);
     } catch (OperationException e) {
-      throw new OperationException(e.status(), e.getMessage() + inPart);
+      throw e.withMessage(e.getMessage() + inPart);
     }
     if (!failures.isEmpty()) {
       throw OperationException.unavailable(failures.get(0) + inPart);
@@ -82,6 +81,6 @@ public record RecordDeletion(
               "the leader has deleted the records, but a follower has not confirmed it yet";
           default -> null;
         };
-    KafkaErrorTranslator.check(new AdminError(result.code(), reason), "empty " + id);
+    new AdminError(result.code(), reason).check("empty " + id);
   }
 }

@@ -1,9 +1,9 @@
 package io.castellan.server.ops.topics;
 
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ConfigUnits;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
@@ -42,7 +42,7 @@ public record TopicAlteration(
     List<Step> steps = new ArrayList<>();
     List<String> risks = new ArrayList<>();
     if (!wanted.isEmpty()) {
-      DescribedConfig config = kafka.ask(admin -> admin.config(ConfigTarget.topic(name)));
+      DescribedConfig config = kafka.admin().config(ConfigTarget.topic(name));
       for (ConfigEdit edit : wanted) {
         String key = edit.key();
         if (edit.value() == null
@@ -83,9 +83,7 @@ public record TopicAlteration(
       try {
         topics.grow(topic, partitions);
       } catch (OperationException e) {
-        throw edits.isEmpty()
-            ? e
-            : new OperationException(e.status(), e.getMessage() + " Its config was changed.");
+        throw edits.isEmpty() ? e : e.withMessage(e.getMessage() + " Its config was changed.");
       }
     }
   }

@@ -3,9 +3,9 @@ package io.castellan.server.ops.topics;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.LocalServerStatusProvider;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.netty.buffer.ByteBuf;

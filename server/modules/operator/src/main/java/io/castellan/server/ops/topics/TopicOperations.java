@@ -3,6 +3,7 @@ package io.castellan.server.ops.topics;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -12,7 +13,6 @@ import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.kafkaclient.admin.TopicDraft;
-import io.castellan.server.ops.OperationException;
 import io.castellan.server.ops.client.ConfigUnits;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.PartitionOffsetLookup;
@@ -42,7 +42,7 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
             partitions == null ? TopicDraft.DEFAULT : partitions,
             replicas == null ? TopicDraft.DEFAULT : replicas,
             withoutUnits(config));
-    kafka.change(admin -> admin.createTopic(topic));
+    kafka.admin().createTopic(topic);
     awaitPartitions(name, Math.max(1, topic.partitions()));
   }
 
@@ -65,14 +65,14 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   /** Raises the number of partitions to a total. */
   public void grow(String name, int total) {
-    kafka.change(admin -> admin.growTopic(name, total));
+    kafka.admin().growTopic(name, total);
     awaitPartitions(name, total);
   }
 
   /** Applies all edits or none. Their values have no units. */
   public void configure(String name, List<ConfigEdit> edits) {
     ConfigTarget target = ConfigTarget.topic(name);
-    kafka.change(admin -> admin.alterConfig(target, edits));
+    kafka.admin().alterConfig(target, edits);
     barrier.await(
         target,
         config -> config.error().failed() || edits.stream().allMatch(edit -> shows(config, edit)));
@@ -80,7 +80,7 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   public void delete(String name) {
     Uuid id = kafka.sendToAnyBroker(metadata(name)).topicId();
-    kafka.change(admin -> admin.deleteTopic(name));
+    kafka.admin().deleteTopic(name);
     // A client may create it again at once, with another id.
     barrier.await(
         metadata(name), topic -> topic.partitions().isEmpty() || !topic.topicId().equals(id));

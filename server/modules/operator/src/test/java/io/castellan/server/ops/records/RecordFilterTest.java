@@ -12,8 +12,8 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.KeyPartitioner;
-import io.castellan.server.ops.OperationException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -104,7 +104,7 @@ class RecordFilterTest {
       })
   void invalidExpressionIsRefused(String source) {
     var failure = assertThrows(OperationException.class, () -> new FilterExpression(source, timer));
-    assertEquals(400, failure.status());
+    assertEquals(OperationException.Kind.INVALID, failure.kind());
   }
 
   @ParameterizedTest
@@ -121,7 +121,7 @@ class RecordFilterTest {
 
     var failure =
         assertThrows(OperationException.class, () -> test("k", value, expression::matches));
-    assertEquals(422, failure.status());
+    assertEquals(OperationException.Kind.UNPROCESSABLE, failure.kind());
   }
 
   @Test
