@@ -13,7 +13,7 @@ import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.records.OutgoingRecord;
-import io.castellan.server.ops.records.TopicLeaders;
+import io.castellan.server.ops.records.TopicTracker;
 import io.castellan.server.ops.records.TopicWriter;
 import io.castellan.server.ops.topics.TopicOperations;
 import io.castellan.server.text.NumberAndTimeFormatter;
@@ -93,8 +93,8 @@ record KafkaRoundTrip(KafkaClusterClient kafka, String keptTopic) implements Rou
 
   private void produce(String topic, int partitions, byte[] message)
       throws IOException, InterruptedException {
-    var leaders = new TopicLeaders(kafka.cluster(), List.of(topic), TIMEOUT_MS, retry -> {});
-    var writer = new TopicWriter(leaders, topic, Compression.NONE);
+    var tracker = new TopicTracker(kafka.cluster(), List.of(topic), TIMEOUT_MS, retry -> {});
+    var writer = new TopicWriter(tracker, topic, Compression.NONE);
     for (int partition = 0; partition < partitions; partition++) {
       writer.add(
           new OutgoingRecord(

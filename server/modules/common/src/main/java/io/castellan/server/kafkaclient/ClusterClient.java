@@ -308,6 +308,15 @@ public final class ClusterClient implements AutoCloseable {
         : sendTo(address, call, searches);
   }
 
+  /** Like {@link #sendAsync}, but a failed look-up of the broker fails the result too. */
+  public <T> CompletableFuture<T> submit(int brokerId, KafkaCall<?, T> call, boolean searches) {
+    try {
+      return sendAsync(brokerId, call, searches);
+    } catch (ClusterException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
   /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
   public static <T> T await(CompletableFuture<T> result) {
     try {

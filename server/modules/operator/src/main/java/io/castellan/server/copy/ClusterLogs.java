@@ -3,7 +3,6 @@ package io.castellan.server.copy;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
@@ -18,6 +17,8 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
+import io.castellan.server.kafkaclient.PartitionLeaders.Leader;
 import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.netty.buffer.ByteBuf;
@@ -36,7 +37,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the leaders of a cluster's partitions, and looks at the ends of their logs. */
+/** Looks at the ends of a cluster's logs, for a copy in which each partition fails alone. */
 public final class ClusterLogs {
   /** Long enough for a read from remote storage. */
   private static final int FETCH_WAIT_MS = 5_000;
@@ -44,9 +45,6 @@ public final class ClusterLogs {
   private static final int PAGE_BYTES = 1 << 20;
   private static final int FETCHES_IN_FLIGHT = 64;
   private static final int THROTTLED_ATTEMPTS = 20;
-
-  /** Requests name the epoch, so that no other leader's log is taken for this one's (KIP-320). */
-  record Leader(int brokerId, int epoch, Uuid topicId, String origin) {}
 
   /** Makes something of a partition's fetched batches. */
   interface BatchReader<T> {
@@ -56,33 +54,36 @@ public final class ClusterLogs {
 
   private final ClusterClient client;
   private final String side;
-  private final Map<PartitionId, Leader> leaders = new HashMap<>();
+  private final PartitionLeaders leaders;
+  private @Nullable String clusterId;
 
   /** The side is what messages call the cluster. */
   public ClusterLogs(ClusterClient client, String side) {
     this.client = client;
     this.side = side;
+    this.leaders = PartitionLeaders.checkingEpochs(client);
   }
 
-  /** Looks up the leaders, and returns the partitions that have one. */
+  /**
+   * Looks up the leaders, and returns the partitions that have one. The topics' other partitions
+   * keep their epochs, so that none follows a new leader before its ends are compared again.
+   */
   public Set<PartitionId> locate(Collection<PartitionId> ids, PartitionFailures failures) {
     Set<PartitionId> missing = new HashSet<>(ids);
     Set<PartitionId> found = new HashSet<>();
     Map<String, Short> errors = new HashMap<>();
     Metadata.Response metadata =
         client.metadata(ids.stream().map(PartitionId::topic).collect(Collectors.toSet()));
+    clusterId = metadata.clusterId();
     for (var topic : metadata.topics()) {
       String name = String.valueOf(topic.name());
-      String origin = TopicSpec.originOf(metadata.clusterId(), name, topic.topicId());
       if (topic.errorCode() != ErrorCode.NONE.code()) {
         errors.put(name, topic.errorCode());
       }
       for (var partition : topic.partitions()) {
         PartitionId id = new PartitionId(name, partition.partitionIndex());
         if (partition.leaderId() >= 0 && missing.remove(id)) {
-          leaders.put(
-              id,
-              new Leader(partition.leaderId(), partition.leaderEpoch(), topic.topicId(), origin));
+          leaders.update(topic, partition);
           found.add(id);
         }
       }
@@ -99,11 +100,16 @@ public final class ClusterLogs {
   }
 
   Leader leader(PartitionId id) {
-    return requireNonNull(leaders.get(id));
+    return leaders.get(id);
+  }
+
+  /** Returns the origin of a located partition's topic. */
+  String origin(PartitionId id) {
+    return TopicSpec.originOf(clusterId, id.topic(), leader(id).topicId());
   }
 
   public Map<Integer, List<PartitionId>> byLeader(Collection<PartitionId> ids) {
-    return ids.stream().collect(Collectors.groupingBy(id -> leader(id).brokerId));
+    return leaders.byLeader(ids);
   }
 
   /** Returns the high watermarks of located partitions. */
@@ -127,35 +133,20 @@ public final class ClusterLogs {
       long timestamp,
       boolean readCommitted,
       PartitionFailures failures) {
-    Map<List<PartitionId>, CompletableFuture<List<TopicCalls.Found>>> pending = new HashMap<>();
-    byLeader(ids)
-        .forEach(
-            (broker, led) -> {
-              var lookups =
-                  led.stream()
-                      .map(
-                          id ->
-                              new TopicCalls.Lookup(
-                                  id.topic(), id.partition(), timestamp, leader(id).epoch))
-                      .toList();
-              pending.put(led, send(broker, TopicCalls.listOffsets(lookups, readCommitted, 0)));
-            });
     Map<PartitionId, Long> offsets = new HashMap<>();
-    pending.forEach(
-        (led, response) -> {
-          try {
-            for (TopicCalls.Found found : ClusterClient.await(response)) {
-              PartitionId id = new PartitionId(found.topic(), found.partition());
+    leaders
+        .find(
+            PartitionLeaders.at(ids, timestamp),
+            readCommitted,
+            (led, failure) -> led.forEach(id -> failures.onFailure(id, failure)))
+        .forEach(
+            (id, found) -> {
               if (found.error() == ErrorCode.NONE) {
                 offsets.put(id, found.offset());
               } else {
                 failures.onFailure(id, failure(found.error().code(), null, "list its offsets in"));
               }
-            }
-          } catch (ClusterException e) {
-            led.forEach(id -> failures.onFailure(id, e));
-          }
-        });
+            });
     return offsets;
   }
 
@@ -252,9 +243,9 @@ public final class ClusterLogs {
   private <T> CompletableFuture<T> fetch(
       PartitionId id, long offset, int maxBytes, Function<Fetch.Response.PartitionData, T> reader) {
     var from =
-        new TopicCalls.From(id.topic(), id.partition(), offset, maxBytes, leader(id).epoch, -1);
+        new TopicCalls.From(id.topic(), id.partition(), offset, maxBytes, leader(id).epoch(), -1);
     return send(
-        leader(id).brokerId,
+        leader(id).id(),
         TopicCalls.fetch(List.of(from), maxBytes, FETCH_WAIT_MS, true)
             .map(response -> reader.apply(onlyPartition(response))));
   }
@@ -283,11 +274,7 @@ public final class ClusterLogs {
   }
 
   <T> CompletableFuture<T> send(int brokerId, KafkaCall<?, T> call) {
-    try {
-      return client.sendAsync(brokerId, call, false);
-    } catch (ClusterException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+    return client.submit(brokerId, call, false);
   }
 
   /**

@@ -12,16 +12,16 @@ import io.castellan.server.copy.core.SourceLog;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.kafkaclient.ConsumerFetchSession;
 import io.castellan.server.kafkaclient.ConsumerFetchSession.Place;
+import io.castellan.server.kafkaclient.LeaderFetcher;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lifecycle.Closer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -35,7 +35,6 @@ public final class ClusterSource implements BatchSource {
   private static final int MAX_FETCH_BYTES = 4 << 20;
   private static final long ALL_FETCHES_BYTES =
       Math.min(24 << 20, Runtime.getRuntime().maxMemory() / 10);
-  private static final int FETCH_WAIT_MS = 500;
   private static final long READ_WAIT_MS = 200;
 
   /** The pause after a small response, so that a trickle of records is not copied one by one. */
@@ -44,17 +43,14 @@ public final class ClusterSource implements BatchSource {
   private record Result(
       @Nullable Chunk chunk, boolean hasMore, @Nullable ClusterException failure) {}
 
-  private record InFlight(
-      Map<PartitionId, Place> places, CompletableFuture<Map<PartitionId, Result>> results) {}
-
-  /** Two clients, so that no comparison waits behind a fetch that waits for records. */
   private final ClusterLogs logs;
 
-  private final ClusterLogs fetcher;
+  /** A second client, so that no comparison waits behind a fetch that waits for records. */
+  private final ClusterClient fetchClient;
+
+  private final LeaderFetcher<Result> fetcher;
   private final Function<String, @Nullable TopicSpec> topics;
   private final long bytesPerSecond;
-  private final Map<Integer, ConsumerFetchSession> sessions = new HashMap<>();
-  private final Map<Integer, InFlight> fetches = new HashMap<>();
   private boolean lingers;
 
   /** Takes the topics as they were described, so that it does not read another of the same name. */
@@ -64,7 +60,8 @@ public final class ClusterSource implements BatchSource {
       long bytesPerSecond,
       Closer resources) {
     this.logs = new ClusterLogs(client, "source");
-    this.fetcher = new ClusterLogs(resources.add(client.copy()), "source");
+    this.fetchClient = resources.add(client.copy());
+    this.fetcher = new LeaderFetcher<>(fetchClient, true);
     this.topics = topics;
     this.bytesPerSecond = bytesPerSecond;
   }
@@ -73,10 +70,10 @@ public final class ClusterSource implements BatchSource {
   public Map<PartitionId, SourceLog> open(
       Map<PartitionId, Long> copyEnds, PartitionFailures failures) {
     Set<PartitionId> ids = logs.locate(copyEnds.keySet(), failures);
-    fetcher.locate(List.of(), failures); // A broker may have a new address.
+    fetchClient.metadata(List.of()); // A broker may have a new address.
     for (PartitionId id : List.copyOf(ids)) {
       TopicSpec topic = topics.apply(id.topic());
-      if (topic == null || !topic.hasOrigin(logs.leader(id).origin())) {
+      if (topic == null || !topic.hasOrigin(logs.origin(id))) {
         ids.remove(id);
         failures.onFailure(
             id,
@@ -129,74 +126,61 @@ public final class ClusterSource implements BatchSource {
             Math.min(
                 MAX_FETCH_BYTES, 1 + Math.min(ALL_FETCHES_BYTES, bytesPerSecond) / byLeader.size());
     byLeader.forEach(
-        (broker, ids) ->
-            fetches.computeIfAbsent(broker, key -> fetch(broker, ids, wanted, maxBytes)));
-    Copier.awaitAny(fetches.values().stream().map(InFlight::results), READ_WAIT_MS);
+        (broker, ids) -> {
+          if (!fetcher.isFetching(broker)) {
+            fetch(broker, ids, wanted, maxBytes);
+          }
+        });
     Map<PartitionId, Chunk> chunks = new HashMap<>();
     lingers = true;
-    Map.copyOf(fetches)
-        .forEach(
-            (broker, fetch) -> {
-              if (fetch.results.isDone()) {
-                fetches.remove(broker);
-                results(broker, fetch)
-                    .forEach(
-                        (id, result) -> {
-                          OffsetRange range = wanted.get(id);
-                          if (range == null || !place(id, range).equals(fetch.places.get(id))) {
-                            return; // The partition has failed since the fetch was sent.
-                          }
-                          lingers &= !result.hasMore;
-                          if (result.failure != null) {
-                            failures.onFailure(id, result.failure);
-                          } else if (result.chunk != null && result.chunk.to() > range.from()) {
-                            chunks.put(id, result.chunk);
-                          }
-                        });
-              }
-            });
+    for (var response = fetcher.poll(READ_WAIT_MS); response != null; response = fetcher.poll(0)) {
+      for (var each : results(response).entrySet()) {
+        PartitionId id = each.getKey();
+        Result result = each.getValue();
+        OffsetRange range = wanted.get(id);
+        if (range == null || !place(id, range).equals(response.places().get(id))) {
+          continue; // The partition has failed since the fetch was sent.
+        }
+        lingers &= !result.hasMore;
+        if (result.failure != null) {
+          failures.onFailure(id, result.failure);
+        } else if (result.chunk != null && result.chunk.to() > range.from()) {
+          chunks.put(id, result.chunk);
+        }
+      }
+    }
     lingers &=
         chunks.values().stream().mapToLong(chunk -> chunk.batches().readableBytes()).sum()
             < maxBytes / 4;
     return chunks;
   }
 
-  private Map<PartitionId, Result> results(int broker, InFlight fetch) {
-    try {
-      return ClusterClient.await(fetch.results);
-    } catch (ClusterException e) {
-      sessions.remove(broker);
-      return fetch.places.keySet().stream()
-          .collect(Collectors.toMap(id -> id, id -> new Result(null, false, e)));
-    }
+  private static Map<PartitionId, Result> results(LeaderFetcher.Response<Result> response) {
+    return response.failure() == null
+        ? response.results()
+        : response.places().keySet().stream()
+            .collect(Collectors.toMap(id -> id, id -> new Result(null, false, response.failure())));
   }
 
   private Place place(PartitionId id, OffsetRange range) {
-    ClusterLogs.Leader leader = logs.leader(id);
+    PartitionLeaders.Leader leader = logs.leader(id);
     return new Place(leader.topicId(), leader.epoch(), range.from());
   }
 
-  private InFlight fetch(
+  private void fetch(
       int broker, List<PartitionId> ids, Map<PartitionId, OffsetRange> wanted, int maxBytes) {
     Map<PartitionId, OffsetRange> ranges = new HashMap<>();
     Map<PartitionId, Place> places = new HashMap<>();
     ids.forEach(id -> ranges.put(id, wanted.get(id)));
     ranges.forEach((id, range) -> places.put(id, place(id, range)));
-    var call =
-        sessions
-            .computeIfAbsent(broker, key -> new ConsumerFetchSession(true))
-            .next(
-                places,
-                maxBytes,
-                FETCH_WAIT_MS,
-                (id, data) -> convert(data, requireNonNull(ranges.get(id))));
-    return new InFlight(places, fetcher.send(broker, call));
+    fetcher.fetch(
+        broker, places, maxBytes, (id, data) -> convert(data, requireNonNull(ranges.get(id))));
   }
 
   private Result convert(Fetch.Response.PartitionData data, OffsetRange range) {
     try {
       Chunk chunk =
-          fetcher.read(data, (batches, aborted) -> ChunkBuilder.build(batches, aborted, range));
+          logs.read(data, (batches, aborted) -> ChunkBuilder.build(batches, aborted, range));
       return new Result(
           chunk, range.from() < chunk.to() && chunk.to() < data.lastStableOffset(), null);
     } catch (ClusterException e) {

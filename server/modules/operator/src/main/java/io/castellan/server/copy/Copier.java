@@ -164,7 +164,7 @@ public final class Copier {
     }
   }
 
-  static void awaitAny(Stream<? extends CompletableFuture<?>> futures, long timeoutMs)
+  private static void awaitAny(Stream<? extends CompletableFuture<?>> futures, long timeoutMs)
       throws InterruptedException {
     CompletableFuture<?> any =
         CompletableFuture.anyOf(futures.toArray(CompletableFuture<?>[]::new));

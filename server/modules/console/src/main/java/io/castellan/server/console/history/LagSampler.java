@@ -2,11 +2,11 @@ package io.castellan.server.console.history;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.ops.groups.GroupScan;
 import java.util.HashMap;
 import java.util.List;
@@ -41,12 +41,13 @@ final class LagSampler {
   /** Returns the lag by group and topic. The traffic tracker must have been updated first. */
   Map<String, Map<String, Long>> sample(
       long nowMs, List<Metadata.Response.Topic> topics, Consumer<String> onFailure) {
-    startOffsets.putAll(PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST, onFailure));
+    PartitionLeaders leaders = kafka.leaders(topics);
+    startOffsets.putAll(leaders.offsets(TopicCalls.EARLIEST, onFailure));
     startOffsets.keySet().removeIf(partition -> traffic.endOffset(partition) < 0);
     // The size of a tiered log is that of its local records.
     Map<PartitionId, Long> localStarts =
         topics.stream().anyMatch(topic -> "__remote_log_metadata".equals(topic.name()))
-            ? PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST_LOCAL, failure -> {})
+            ? leaders.offsets(TopicCalls.EARLIEST_LOCAL, failure -> {})
             : Map.of();
     Map<String, Map<String, Long>> lags = new TreeMap<>();
     Map<String, Activity> current = new HashMap<>();

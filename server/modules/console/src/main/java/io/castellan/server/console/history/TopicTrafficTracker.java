@@ -4,7 +4,6 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,8 +43,7 @@ final class TopicTrafficTracker {
       List<Metadata.Response.Topic> topics,
       Map<PartitionId, Long> sizes,
       Consumer<String> onFailure) {
-    Map<PartitionId, Long> endOffsets =
-        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.LATEST, onFailure);
+    Map<PartitionId, Long> endOffsets = kafka.leaders(topics).offsets(TopicCalls.LATEST, onFailure);
     if (previousMs >= 0) {
       trackNewPartitions(kafka, topics, endOffsets, sizes, onFailure);
     }
@@ -91,11 +89,9 @@ final class TopicTrafficTracker {
         endOffsets.keySet().stream().filter(id -> !partitions.containsKey(id)).toList();
     Set<String> names = added.stream().map(PartitionId::topic).collect(Collectors.toSet());
     Map<PartitionId, Long> earlierOffsets =
-        PartitionOffsetLookup.fetch(
-            kafka,
-            topics.stream().filter(topic -> names.contains(topic.name())).toList(),
-            previousMs,
-            onFailure);
+        kafka
+            .leaders(topics.stream().filter(topic -> names.contains(topic.name())).toList())
+            .offsets(previousMs, onFailure);
     for (PartitionId id : added) {
       long offset = earlierOffsets.getOrDefault(id, Objects.requireNonNull(endOffsets.get(id)));
       long size = offset == 0 ? 0 : sizes.getOrDefault(id, PartitionTrafficEstimator.UNKNOWN_SIZE);

@@ -1,5 +1,6 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
@@ -10,10 +11,10 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.TopicCalls.From;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.ops.records.FetchedBatch;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.netty.buffer.ByteBuf;
@@ -50,7 +51,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
 
   private final KafkaClusterClient kafka;
   private final String topic;
-  private final Map<Integer, Integer> leaders = new HashMap<>();
+  private final PartitionLeaders leaders;
 
   /** How many fetches in a row have timed out in remote storage, by partition. */
   private final Map<Integer, Integer> remoteAttempts = new HashMap<>();
@@ -76,7 +77,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
   LeaderRecordBatchFetcher(KafkaClusterClient kafka, Metadata.Response.Topic metadata) {
     this.kafka = kafka;
     this.topic = String.valueOf(metadata.name());
-    metadata.partitions().forEach(p -> leaders.put(p.partitionIndex(), p.leaderId()));
+    this.leaders = kafka.leaders(List.of(metadata));
   }
 
   @Override
@@ -88,8 +89,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     for (Read read : reads) {
       if (read.stable() == stable) {
         List<Read> ofLeader =
-            byLeader.computeIfAbsent(
-                leaders.getOrDefault(read.partition(), -1), id -> new ArrayList<>());
+            byLeader.computeIfAbsent(leaders.get(idOf(read)).id(), id -> new ArrayList<>());
         if (!onePartitionPerRequest || ofLeader.isEmpty()) {
           ofLeader.add(read);
         }
@@ -196,28 +196,36 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     }
   }
 
+  private PartitionId idOf(Read read) {
+    return new PartitionId(topic, read.partition());
+  }
+
+  /** Returns whether a broker is new enough to have tiered storage. */
+  private boolean knowsTiers() {
+    return kafka.apiVersions().apiKeys().stream()
+        .anyMatch(
+            api ->
+                api.apiKey() == ApiKey.LIST_OFFSETS.id()
+                    && api.maxVersion() >= TopicCalls.firstVersionWith(TopicCalls.EARLIEST_LOCAL));
+  }
+
   /**
    * Withdraws the empty results of offsets in remote storage. There, a broker returns no records if
    * the read takes too long, and the scan must not take that for a gap that compaction has left.
    */
   private void retryRemote(List<Read> empty, Map<Integer, Result> results) {
-    Map<PartitionId, Integer> asked = new HashMap<>();
-    empty.forEach(
-        read ->
-            asked.put(
-                new PartitionId(topic, read.partition()),
-                leaders.getOrDefault(read.partition(), -1)));
-    Map<PartitionId, Long> localStarts =
-        PartitionOffsetLookup.fetchTier(kafka, asked, TopicCalls.EARLIEST_LOCAL, failure -> {});
-    if (localStarts.isEmpty() && !PartitionOffsetLookup.knowsTiers(kafka)) {
+    var asked =
+        PartitionLeaders.at(empty.stream().map(this::idOf).toList(), TopicCalls.EARLIEST_LOCAL);
+    Map<PartitionId, TopicCalls.Found> localStarts = leaders.search(asked, false, failure -> {});
+    if (localStarts.isEmpty() && !knowsTiers()) {
       return;
     }
     for (Read read : empty) {
       int partition = read.partition();
-      Long localStart = localStarts.get(new PartitionId(topic, partition));
+      TopicCalls.Found localStart = localStarts.get(idOf(read));
       if (localStart == null) {
         results.put(partition, new Result(List.of(), LEADER_CHANGED));
-      } else if (read.offset() < localStart) {
+      } else if (read.offset() < localStart.offset()) {
         if (remoteAttempts.merge(partition, 1, Integer::sum) < MAX_REMOTE_ATTEMPTS) {
           results.remove(partition);
         } else {

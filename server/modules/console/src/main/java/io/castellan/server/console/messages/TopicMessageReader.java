@@ -6,7 +6,6 @@ import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.OffsetTimestampParser;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.ops.records.ExactKey;
 import io.castellan.server.ops.records.RecordDecoder;
 import io.castellan.server.ops.records.RecordFilter;
@@ -262,17 +261,14 @@ final class TopicMessageReader {
             && !offsets.available().stream().allMatch(b -> positions.containsKey(b.partition()));
     Map<PartitionId, Long> atTime =
         needsTimeLookup
-            ? PartitionOffsetLookup.fetch(
-                kafka, List.of(offsets.selected()), query.timeMs(), warnings::add)
+            ? kafka.leaders(List.of(offsets.selected())).offsets(query.timeMs(), warnings::add)
             : Map.of();
     Map<PartitionId, Long> afterUntil =
         query.until() == null
             ? Map.of()
-            : PartitionOffsetLookup.fetch(
-                kafka,
-                List.of(offsets.selected()),
-                OffsetTimestampParser.parse(query.until()) + 1,
-                warnings::add);
+            : kafka
+                .leaders(List.of(offsets.selected()))
+                .offsets(OffsetTimestampParser.parse(query.until()) + 1, warnings::add);
     List<PartitionOffsetRange> ranges = new ArrayList<>();
     for (TopicOffsets.Bounds bounds : offsets.available()) {
       long start = bounds.logStartOffset();

@@ -3,9 +3,9 @@ package io.castellan.server.console.messages;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,16 +49,13 @@ record TopicOffsets(
                 all.isInternal(),
                 List.of(partitionOf(all, partition)),
                 all.topicAuthorizedOperations());
-    List<Metadata.Response.Topic> topics = List.of(selected);
+    PartitionLeaders leaders = kafka.leaders(List.of(selected));
     Set<String> warnings = new LinkedHashSet<>();
     // Fetch the log start offset, the last stable offset and the end offset in this order. Offsets
     // only grow, so the results satisfy start <= stable <= end.
-    Map<PartitionId, Long> starts =
-        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST, warnings::add);
-    Map<PartitionId, Long> stable =
-        PartitionOffsetLookup.fetchLastStable(kafka, List.of(selected), warnings::add);
-    Map<PartitionId, Long> ends =
-        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.LATEST, warnings::add);
+    Map<PartitionId, Long> starts = leaders.offsets(TopicCalls.EARLIEST, warnings::add);
+    Map<PartitionId, Long> stable = leaders.stableOffsets(warnings::add);
+    Map<PartitionId, Long> ends = leaders.offsets(TopicCalls.LATEST, warnings::add);
     List<Bounds> available = new ArrayList<>();
     Set<Integer> missing = new TreeSet<>();
     for (Metadata.Response.Partition candidate : selected.partitions()) {

@@ -4,13 +4,13 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.web.ListPage;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.LogDirUsage;
 import io.castellan.server.ops.client.PartitionHealth;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.ops.topics.ListedTopic;
 import java.util.Collection;
 import java.util.Comparator;
@@ -130,10 +130,11 @@ public record TopicListPage(ListPage<TopicSummary> topics, List<String> warnings
 
   private static Map<String, Long> recordCounts(
       KafkaClusterClient kafka, List<Metadata.Response.Topic> topics, Set<String> warnings) {
-    Map<PartitionId, Long> starts =
-        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST, warnings::add);
+    PartitionLeaders leaders = kafka.leaders(topics);
+    Map<PartitionId, Long> starts = leaders.offsets(TopicCalls.EARLIEST, warnings::add);
     Map<String, Long> counts = new HashMap<>();
-    PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.LATEST, warnings::add)
+    leaders
+        .offsets(TopicCalls.LATEST, warnings::add)
         .forEach(
             (partition, end) ->
                 counts.merge(

@@ -14,7 +14,7 @@ import io.castellan.server.ops.records.RangeReader;
 import io.castellan.server.ops.records.ReadBound;
 import io.castellan.server.ops.records.ReadRange;
 import io.castellan.server.ops.records.RecordFilter;
-import io.castellan.server.ops.records.TopicLeaders;
+import io.castellan.server.ops.records.TopicTracker;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -170,10 +170,10 @@ public final class ConsumeCommand implements CommandAction {
       servers.require(call);
     }
 
-    TopicLeaders leaders = options.leaders(call, servers.cluster(call), topics);
-    GroupBookmark bookmark = group == null ? null : new GroupBookmark(leaders, group);
-    ReadRange range = range(leaders, start, end, bookmark);
-    var reader = new RangeReader(leaders, range);
+    TopicTracker tracker = options.tracker(call, servers.cluster(call), topics);
+    GroupBookmark bookmark = group == null ? null : new GroupBookmark(tracker, group);
+    ReadRange range = range(tracker, start, end, bookmark);
+    var reader = new RangeReader(tracker, range);
     var sink =
         new RangeReader.Sink() {
           private long printed;
@@ -241,14 +241,14 @@ public final class ConsumeCommand implements CommandAction {
   }
 
   private ReadRange range(
-      TopicLeaders leaders, ReadBound start, ReadBound end, @Nullable GroupBookmark bookmark)
+      TopicTracker tracker, ReadBound start, ReadBound end, @Nullable GroupBookmark bookmark)
       throws IOException, InterruptedException {
-    Set<PartitionId> ids = new HashSet<>(partitions.isEmpty() ? leaders.partitions() : Set.of());
+    Set<PartitionId> ids = new HashSet<>(partitions.isEmpty() ? tracker.partitions() : Set.of());
     topics.forEach(
-        topic -> partitions.forEach(partition -> ids.add(leaders.require(topic, partition))));
+        topic -> partitions.forEach(partition -> ids.add(tracker.require(topic, partition))));
     boolean committed = isolation == Isolation.READ_COMMITTED;
     boolean follows = until == null && !exit;
-    var offsets = new OffsetFinder(leaders, ids, committed);
+    var offsets = new OffsetFinder(tracker, ids, committed);
     Map<PartitionId, Long> starts = last == null ? offsets.from(start) : offsets.last(last, end);
     return new ReadRange(
         bookmark == null ? starts : bookmark.resume(starts),

@@ -13,7 +13,7 @@ import io.castellan.server.failure.OperationException;
 import io.castellan.server.lane.ShutdownInterrupt;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.records.OutgoingRecord;
-import io.castellan.server.ops.records.TopicLeaders;
+import io.castellan.server.ops.records.TopicTracker;
 import io.castellan.server.ops.records.TopicWriter;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.ops.topics.InternalTopics;
@@ -136,10 +136,10 @@ public final class ProduceCommand implements CommandAction {
         "Cannot produce to " + topic + ", in which the servers store their own state");
     List<RecordHeader> headers = headerTexts.stream().map(ProduceCommand::header).toList();
 
-    TopicLeaders leaders = options.leaders(call, servers.cluster(call), List.of(topic));
+    TopicTracker tracker = options.tracker(call, servers.cluster(call), List.of(topic));
     TopicGuard.REMOTE.check(new KafkaClusterClient(servers.cluster(call)), topic, "produce to");
     if (partition != null) {
-      leaders.require(topic, partition);
+      tracker.require(topic, partition);
     }
     Supplier<RegistryClient> registry = () -> servers.require(call).client();
     var keys = new FieldEncoder(keyChoice, topic, registry);
@@ -148,7 +148,7 @@ public final class ProduceCommand implements CommandAction {
         options.json
             ? jsonParser(new JsonRecordParser(keys, values, registry), headers)
             : textParser(keys, values, headers);
-    var writer = new TopicWriter(leaders, topic, compression);
+    var writer = new TopicWriter(tracker, topic, compression);
     call.resources().add(new ShutdownInterrupt());
     if (call.terminal().interactive() && options.delimiter == null) {
       call.terminal().notice("Type one record on each line, and end with Ctrl-D.");

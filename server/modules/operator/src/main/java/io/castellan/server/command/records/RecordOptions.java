@@ -7,7 +7,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.ops.records.FieldEncoding;
-import io.castellan.server.ops.records.TopicLeaders;
+import io.castellan.server.ops.records.TopicTracker;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -96,9 +96,9 @@ final class RecordOptions {
     return text.replace("\\t", "\t").replace("\\n", "\n").replace("\\0", "\0");
   }
 
-  TopicLeaders leaders(Invocation call, ClusterClient cluster, List<String> topics)
+  TopicTracker tracker(Invocation call, ClusterClient cluster, List<String> topics)
       throws InterruptedException {
-    return new TopicLeaders(
+    return new TopicTracker(
         cluster, topics, TimeUnit.SECONDS.toMillis(timeoutSeconds), call.terminal()::notice);
   }
 

@@ -9,6 +9,7 @@ import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ClusterAdmin;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
@@ -80,6 +81,10 @@ public final class KafkaClusterClient implements AutoCloseable {
     Metadata.Response.Topic topic = metadata(List.of(name)).topics().get(0);
     ClusterException.check(topic.errorCode(), null, "describe topic " + name);
     return topic;
+  }
+
+  public PartitionLeaders leaders(Collection<Metadata.Response.Topic> topics) {
+    return PartitionLeaders.of(cluster, topics);
   }
 
   /** Returns the value of one key of a topic's config, which is empty if it has none. */

@@ -3,9 +3,10 @@ package io.castellan.server.ops.groups;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,13 +38,10 @@ record ConsumerTimeLag(long millis, boolean estimated) {
     // Check Read permission before fetching, because every denied Fetch would add an entry to the
     // broker's authorizer log.
     List<Metadata.Response.Topic> topics = metadataWithPermissions(kafka, offsets.keySet());
-    Map<PartitionId, Integer> leaders = PartitionOffsetLookup.leaders(topics);
+    PartitionLeaders leaders = kafka.leaders(topics);
     Map<PartitionId, Long> readable = new HashMap<>(offsets);
-    readable
-        .keySet()
-        .retainAll(
-            PartitionOffsetLookup.leaders(topics.stream().filter(ConsumerTimeLag::mayRead).toList())
-                .keySet());
+    var permitted = kafka.leaders(topics.stream().filter(ConsumerTimeLag::mayRead).toList());
+    readable.keySet().removeIf(id -> !permitted.get(id).exists());
 
     Map<PartitionId, Long> timestamps = RecordTimestampReader.read(kafka, leaders, readable);
     long nowMs = System.currentTimeMillis();
@@ -54,11 +52,11 @@ record ConsumerTimeLag(long millis, boolean estimated) {
           Long timestamp = timestamps.get(id);
           if (timestamp != null) {
             lags.put(id, new ConsumerTimeLag(Math.max(0, nowMs - timestamp), false));
-          } else if (leaders.containsKey(id)) {
+          } else if (leaders.get(id).exists()) {
             searches.put(id, new RecordAgeEstimator(offset, nowMs));
           }
         });
-    lags.putAll(estimate(kafka, leaders, searches));
+    lags.putAll(estimate(leaders, searches));
     return lags;
   }
 
@@ -77,16 +75,13 @@ record ConsumerTimeLag(long millis, boolean estimated) {
    * partitions run together: each round sends one ListOffsets request to each leader.
    */
   private static Map<PartitionId, ConsumerTimeLag> estimate(
-      KafkaClusterClient kafka,
-      Map<PartitionId, Integer> leaders,
-      Map<PartitionId, RecordAgeEstimator> searches) {
+      PartitionLeaders leaders, Map<PartitionId, RecordAgeEstimator> searches) {
     Map<PartitionId, ConsumerTimeLag> lags = new HashMap<>();
     Map<PartitionId, RecordAgeEstimator> pending = new HashMap<>(searches);
     for (int round = 0; round < RecordAgeEstimator.MAX_LOOKUPS && !pending.isEmpty(); round++) {
       Map<PartitionId, Long> timestamps = new HashMap<>();
       pending.forEach((id, search) -> timestamps.put(id, search.nextTimestamp()));
-      Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> found =
-          PartitionOffsetLookup.search(kafka, leaders, timestamps, failure -> {});
+      Map<PartitionId, TopicCalls.Found> found = leaders.search(timestamps, false, failure -> {});
       pending.keySet().retainAll(found.keySet());
       found.forEach(
           (id, record) -> {

@@ -2,10 +2,10 @@ package io.castellan.server.ops.groups;
 
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,7 @@ public record OffsetReset(Target to, long value) {
           "Partitions in which the group has no offset cannot be shifted, and are left out.");
     }
 
-    Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> atTime =
+    Map<PartitionId, TopicCalls.Found> atTime =
         to == Target.TIME ? ends.search(partitions, value) : Map.of();
 
     List<OffsetChange> changes = new ArrayList<>();

@@ -8,6 +8,7 @@ import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.TopicCalls.From;
 import io.castellan.server.ops.client.KafkaClusterClient;
@@ -51,14 +52,16 @@ final class RecordTimestampReader {
    * of Fetch requests.
    */
   static Map<PartitionId, Long> read(
-      KafkaClusterClient kafka, Map<PartitionId, Integer> leaders, Map<PartitionId, Long> offsets) {
+      KafkaClusterClient kafka, PartitionLeaders leaders, Map<PartitionId, Long> offsets) {
     Map<PartitionId, Long> timestamps = new HashMap<>();
     Map<PartitionId, Long> pending = offsets;
     for (int round = 0; round < MAX_ROUNDS && !pending.isEmpty(); round++) {
       Map<Integer, Map<PartitionId, Long>> byLeader = new HashMap<>();
       pending.forEach(
           (id, offset) ->
-              byLeader.computeIfAbsent(leaders.get(id), key -> new HashMap<>()).put(id, offset));
+              byLeader
+                  .computeIfAbsent(leaders.get(id).id(), key -> new HashMap<>())
+                  .put(id, offset));
       Map<Integer, KafkaCall<?, List<Outcome>>> calls = new HashMap<>();
       byLeader.forEach((leader, positions) -> calls.put(leader, call(positions)));
 

@@ -3,11 +3,11 @@ package io.castellan.server.ops.groups;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -44,10 +44,11 @@ final class TopicEndOffsets {
     }
     List<Metadata.Response.Topic> fetched = kafka.metadata(missing).topics();
     fetched.forEach(topic -> topics.put(String.valueOf(topic.name()), topic));
+    PartitionLeaders leaders = kafka.leaders(fetched);
     Map<PartitionId, LogRange> ranges =
         LogRange.join(
-            PartitionOffsetLookup.fetch(kafka, fetched, TopicCalls.EARLIEST, onFailure),
-            PartitionOffsetLookup.fetch(kafka, fetched, TopicCalls.LATEST, onFailure));
+            leaders.offsets(TopicCalls.EARLIEST, onFailure),
+            leaders.offsets(TopicCalls.LATEST, onFailure));
     if (ranges.size() < fetched.stream().mapToInt(topic -> topic.partitions().size()).sum()) {
       onFailure.accept(INCOMPLETE);
     }
@@ -94,15 +95,10 @@ final class TopicEndOffsets {
         .orElse(null);
   }
 
-  /**
-   * Looks up the first offset at or after a timestamp in each given partition; see {@link
-   * PartitionOffsetLookup#search}.
-   */
-  Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> search(
-      Collection<PartitionId> partitions, long timestamp) {
-    Map<PartitionId, Long> timestamps = new HashMap<>();
-    partitions.forEach(id -> timestamps.put(id, timestamp));
-    return PartitionOffsetLookup.search(
-        kafka, PartitionOffsetLookup.leaders(topics.values()), timestamps, onFailure);
+  /** Looks up the first record at or after a timestamp in partitions of the cached topics. */
+  Map<PartitionId, TopicCalls.Found> search(Collection<PartitionId> partitions, long timestamp) {
+    return kafka
+        .leaders(topics.values())
+        .search(PartitionLeaders.at(partitions, timestamp), false, onFailure);
   }
 }

@@ -9,13 +9,13 @@ import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.TransactionCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -134,14 +134,12 @@ final class HangingTransactionFinder {
    */
   private static Map<Integer, List<PartitionId>> withOpenTransactions(
       KafkaClusterClient kafka, Metadata.Response metadata, Consumer<String> onGap) {
+    PartitionLeaders leaders = kafka.leaders(metadata.topics());
     // Fetch the high watermarks before the last stable offsets, so that records produced in between
     // do not look like an open transaction.
     Map<PartitionId, Long> highWatermarks =
-        PartitionOffsetLookup.fetch(
-            kafka, metadata.topics(), TopicCalls.LATEST, HangingTransactionFinder::fail);
-    Map<PartitionId, Long> lastStable =
-        PartitionOffsetLookup.fetchLastStable(
-            kafka, metadata.topics(), HangingTransactionFinder::fail);
+        leaders.offsets(TopicCalls.LATEST, HangingTransactionFinder::fail);
+    Map<PartitionId, Long> lastStable = leaders.stableOffsets(HangingTransactionFinder::fail);
     record Blocked(PartitionId id, int leader, long records) {}
     List<Blocked> blocked = new ArrayList<>();
     for (Metadata.Response.Topic topic : metadata.topics()) {

@@ -21,15 +21,15 @@ import java.util.Map;
 public final class GroupBookmark {
   private static final long INTERVAL_MS = 500;
 
-  private final TopicLeaders leaders;
+  private final TopicTracker tracker;
   private final ClusterAdmin admin;
   private final String group;
   private final Map<PartitionId, OffsetCalls.GroupOffset> stored = new HashMap<>();
   private long savedMs;
 
-  public GroupBookmark(TopicLeaders leaders, String group) {
-    this.leaders = leaders;
-    this.admin = new ClusterAdmin(leaders.cluster(), 0);
+  public GroupBookmark(TopicTracker tracker, String group) {
+    this.tracker = tracker;
+    this.admin = new ClusterAdmin(tracker.cluster(), 0);
     this.group = group;
   }
 
@@ -40,7 +40,7 @@ public final class GroupBookmark {
   public Map<PartitionId, Long> resume(Map<PartitionId, Long> defaults)
       throws InterruptedException {
     stored.putAll(
-        leaders.retrying(
+        tracker.retrying(
             () -> {
               var fetched =
                   admin.askCoordinator(
@@ -55,7 +55,7 @@ public final class GroupBookmark {
     defaults.forEach(
         (id, offset) ->
             offsets.put(id, stored.getOrDefault(id, new OffsetCalls.GroupOffset(offset, ""))));
-    leaders
+    tracker
         .offsets(defaults.keySet(), TopicCalls.LATEST, false)
         .forEach(
             (id, end) -> {
@@ -98,7 +98,7 @@ public final class GroupBookmark {
       return;
     }
     stored.putAll(
-        leaders.retrying(
+        tracker.retrying(
             () -> {
               AdminError error =
                   AdminError.first(

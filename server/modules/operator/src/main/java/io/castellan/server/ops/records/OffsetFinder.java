@@ -19,22 +19,22 @@ import java.util.function.BiConsumer;
  * had at its creation.
  */
 public final class OffsetFinder {
-  private final TopicLeaders leaders;
+  private final TopicTracker tracker;
   private final boolean readCommitted;
   private final Map<PartitionId, Long> ends;
 
-  public OffsetFinder(TopicLeaders leaders, Collection<PartitionId> ids, boolean readCommitted)
+  public OffsetFinder(TopicTracker tracker, Collection<PartitionId> ids, boolean readCommitted)
       throws InterruptedException {
-    this.leaders = leaders;
+    this.tracker = tracker;
     this.readCommitted = readCommitted;
-    ends = leaders.offsets(ids, TopicCalls.LATEST, readCommitted);
+    ends = tracker.offsets(ids, TopicCalls.LATEST, readCommitted);
   }
 
   /** Returns where to start. Fails for an offset that no partition has reached. */
   public Map<PartitionId, Long> from(ReadBound bound) throws InterruptedException {
     if (bound.kind() == ReadBound.Kind.OFFSET) {
       long last =
-          Collections.max(leaders.offsets(ends.keySet(), TopicCalls.LATEST, false).values());
+          Collections.max(tracker.offsets(ends.keySet(), TopicCalls.LATEST, false).values());
       if (bound.value() > last) {
         throw OperationException.notFound(
             "Offset " + bound.value() + " is beyond the end, which is " + last + ".");
@@ -49,14 +49,14 @@ public final class OffsetFinder {
     if (readCommitted) {
       // In this order, so that a record that arrives between the two is not taken for a
       // transaction.
-      Map<PartitionId, Long> written = leaders.offsets(ends.keySet(), TopicCalls.LATEST, false);
-      Map<PartitionId, Long> stable = leaders.offsets(ends.keySet(), TopicCalls.LATEST, true);
+      Map<PartitionId, Long> written = tracker.offsets(ends.keySet(), TopicCalls.LATEST, false);
+      Map<PartitionId, Long> stable = tracker.offsets(ends.keySet(), TopicCalls.LATEST, true);
       ends.keySet().stream()
           .filter(id -> at(offsets, id) == at(stable, id) && at(stable, id) < at(written, id))
           .min(Comparator.naturalOrder())
           .ifPresent(
               id ->
-                  leaders.notice(
+                  tracker.notice(
                       "Reading stops at an open transaction, at offset "
                           + at(stable, id)
                           + " of "
@@ -108,7 +108,7 @@ public final class OffsetFinder {
       Map<PartitionId, Long> to,
       BiConsumer<PartitionId, Record> action)
       throws IOException, InterruptedException {
-    new RangeReader(leaders, new ReadRange(from, to, false, readCommitted))
+    new RangeReader(tracker, new ReadRange(from, to, false, readCommitted))
         .read(
             (id, record) -> {
               action.accept(id, record);
@@ -119,8 +119,8 @@ public final class OffsetFinder {
   private Map<PartitionId, Long> find(ReadBound bound) throws InterruptedException {
     Map<PartitionId, Long> offsets =
         switch (bound.kind()) {
-          case START -> leaders.offsets(ends.keySet(), TopicCalls.EARLIEST, readCommitted);
-          case TIME -> leaders.offsets(ends.keySet(), bound.value(), readCommitted);
+          case START -> tracker.offsets(ends.keySet(), TopicCalls.EARLIEST, readCommitted);
+          case TIME -> tracker.offsets(ends.keySet(), bound.value(), readCommitted);
           case END, OFFSET -> new HashMap<>(ends);
         };
     if (bound.kind() == ReadBound.Kind.OFFSET) {

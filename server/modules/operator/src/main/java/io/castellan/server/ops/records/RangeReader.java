@@ -11,10 +11,12 @@ import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.failure.OperationException.Kind;
-import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.ConsumerFetchSession;
+import io.castellan.server.kafkaclient.LeaderFetcher;
+import io.castellan.server.kafkaclient.LeaderFetcher.Response;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
@@ -25,10 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +43,6 @@ public final class RangeReader {
 
   private static final int FETCH_BYTES = 2 << 20;
   private static final int ALL_FETCHES_BYTES = 16 << 20;
-  private static final int FETCH_WAIT_MS = 500;
   private static final long POLL_MS = 50;
 
   /** Failures that are further apart belong to different outages. */
@@ -65,15 +62,10 @@ public final class RangeReader {
     }
   }
 
-  private record Request(
-      int brokerId,
-      Map<PartitionId, ConsumerFetchSession.Place> places,
-      CompletableFuture<Map<PartitionId, TopicCalls.Fetched>> response) {}
-
   /** The leader epochs in which a partition's latest batch was appended, and fetched. */
   private record Epochs(int appended, int fetched) {}
 
-  private final TopicLeaders leaders;
+  private final TopicTracker tracker;
   private final ReadRange range;
 
   /** The offsets before which the sink has had everything. */
@@ -87,18 +79,17 @@ public final class RangeReader {
   /** The partitions that have failed, and wait for new metadata. */
   private final Set<PartitionId> paused = new HashSet<>();
 
-  private final Map<Integer, ConsumerFetchSession> sessions = new HashMap<>();
-  private final Set<Integer> fetching = new HashSet<>();
-  private final BlockingQueue<Request> answered = new LinkedBlockingQueue<>();
+  private final LeaderFetcher<TopicCalls.Fetched> fetcher;
   private @Nullable ClusterException lastError;
   private int failures;
   private long failingSinceMs;
   private long retryAtMs;
   private boolean lostRecords;
 
-  public RangeReader(TopicLeaders leaders, ReadRange range) {
-    this.leaders = leaders;
+  public RangeReader(TopicTracker tracker, ReadRange range) {
+    this.tracker = tracker;
     this.range = range;
+    fetcher = new LeaderFetcher<>(tracker.cluster(), range.readCommitted());
     positions = new HashMap<>(range.starts());
     positions.forEach(this::fetchFrom);
   }
@@ -113,10 +104,10 @@ public final class RangeReader {
       long progressMs = Clock.SYSTEM.monotonicMs();
       sendFetches();
       while (!fetchOffsets.isEmpty()) {
-        Request request = answered.poll(POLL_MS, TimeUnit.MILLISECONDS);
+        Response<TopicCalls.Fetched> response = fetcher.poll(POLL_MS);
         Map<PartitionId, List<FetchedBatch>> fetched =
-            request == null ? Map.of() : onResponse(request);
-        if (refreshIfDue() || request != null) {
+            response == null ? Map.of() : onResponse(response);
+        if (refreshIfDue() || response != null) {
           sendFetches();
         }
         boolean wantsMore = deliver(fetched, records, sink);
@@ -128,7 +119,7 @@ public final class RangeReader {
           progressMs = nowMs;
         } else if (range.ends() != null
             && !fetchOffsets.isEmpty()
-            && nowMs - progressMs > leaders.timeoutMs()) {
+            && nowMs - progressMs > tracker.timeoutMs()) {
           PartitionId id = Collections.min(fetchOffsets.keySet());
           throw OperationException.unavailable(
               "Gave up at offset "
@@ -163,13 +154,13 @@ public final class RangeReader {
   }
 
   private boolean refreshIfDue() {
-    if (paused.isEmpty() ? !leaders.isOld() : Clock.SYSTEM.monotonicMs() < retryAtMs) {
+    if (paused.isEmpty() ? !tracker.isOld() : Clock.SYSTEM.monotonicMs() < retryAtMs) {
       return false;
     }
     paused.clear();
-    leaders.refresh();
+    tracker.refresh();
     if (range.grows()) {
-      for (PartitionId id : leaders.partitions()) {
+      for (PartitionId id : tracker.partitions()) {
         if (positions.putIfAbsent(id, 0L) == null) {
           fetchFrom(id, 0);
         }
@@ -182,10 +173,10 @@ public final class RangeReader {
     Map<Integer, Map<PartitionId, ConsumerFetchSession.Place>> wanted = new HashMap<>();
     fetchOffsets.forEach(
         (id, offset) -> {
-          TopicLeaders.Leader leader = leaders.of(id);
-          if (leader.id() < 0) {
-            pause(id, TopicLeaders.noLeader(id));
-          } else if (!paused.contains(id) && !fetching.contains(leader.id())) {
+          PartitionLeaders.Leader leader = tracker.leader(id);
+          if (!leader.exists()) {
+            pause(id, TopicTracker.noLeader(id));
+          } else if (!paused.contains(id) && !fetcher.isFetching(leader.id())) {
             // After an unclean election, the same offsets may have other records (KIP-320).
             Epochs last = epochs.get(id);
             int lastEpoch = last == null || last.fetched == leader.epoch() ? -1 : last.appended;
@@ -197,18 +188,14 @@ public final class RangeReader {
                         leader.topicId(), leader.epoch(), offset, lastEpoch));
           }
         });
-    fetching.addAll(wanted.keySet());
+    int fetches = fetcher.inFlight() + wanted.size();
     wanted.forEach(
-        (broker, places) -> {
-          // A response starts with a whole batch, even one that is larger than this (KIP-74).
-          int maxBytes = Math.min(FETCH_BYTES, ALL_FETCHES_BYTES / fetching.size());
-          var call =
-              sessions
-                  .computeIfAbsent(broker, id -> new ConsumerFetchSession(range.readCommitted()))
-                  .next(places, maxBytes, FETCH_WAIT_MS, RangeReader::copy);
-          var request = new Request(broker, places, leaders.send(broker, call));
-          var unused = request.response.whenComplete((response, error) -> answered.add(request));
-        });
+        (broker, places) ->
+            fetcher.fetch(
+                broker,
+                places,
+                Math.min(FETCH_BYTES, ALL_FETCHES_BYTES / fetches),
+                RangeReader::copy));
   }
 
   private static TopicCalls.Fetched copy(PartitionId id, Fetch.Response.PartitionData data) {
@@ -224,22 +211,17 @@ public final class RangeReader {
     return TopicCalls.copyPartition(data);
   }
 
-  private Map<PartitionId, List<FetchedBatch>> onResponse(Request request)
+  private Map<PartitionId, List<FetchedBatch>> onResponse(Response<TopicCalls.Fetched> response)
       throws InterruptedException {
-    fetching.remove(request.brokerId);
-    Map<PartitionId, TopicCalls.Fetched> results;
-    try {
-      results = ClusterClient.await(request.response);
-    } catch (ClusterException e) {
-      sessions.remove(request.brokerId);
-      request.places.keySet().forEach(id -> pause(id, e));
-      return Map.of();
+    ClusterException failure = response.failure();
+    if (failure != null) {
+      response.places().keySet().forEach(id -> pause(id, failure));
     }
     Map<PartitionId, List<FetchedBatch>> fetched = new TreeMap<>();
-    for (var each : results.entrySet()) {
+    for (var each : response.results().entrySet()) {
       PartitionId id = each.getKey();
       TopicCalls.Fetched result = each.getValue();
-      ConsumerFetchSession.Place place = requireNonNull(request.places.get(id));
+      ConsumerFetchSession.Place place = requireNonNull(response.places().get(id));
       long offset = place.offset();
       if (offset != fetchOffsets.getOrDefault(id, -1L)) {
         continue; // A new leader has answered first.
@@ -247,11 +229,7 @@ public final class RangeReader {
       if (result.truncated()) {
         onOutOfRange(id, offset);
       } else if (result.error() != ErrorCode.NONE) {
-        pause(
-            id,
-            new ClusterException(
-                result.error(),
-                ClusterException.describe(result.error().code(), null, "read " + id)));
+        pause(id, ClusterException.of(result.error().code(), null, "read " + id));
       } else {
         var batches =
             FetchedBatch.split(
@@ -268,11 +246,11 @@ public final class RangeReader {
   }
 
   private void onOutOfRange(PartitionId id, long offset) throws InterruptedException {
-    long start = requireNonNull(leaders.offsets(List.of(id), TopicCalls.EARLIEST, false).get(id));
+    long start = requireNonNull(tracker.offsets(List.of(id), TopicCalls.EARLIEST, false).get(id));
     if (offset < start) {
       long next = Math.min(start, range.end(id));
       lostRecords = true;
-      leaders.notice(
+      tracker.notice(
           "Offsets "
               + offset
               + " to "
@@ -304,8 +282,8 @@ public final class RangeReader {
         failures = 0;
         failingSinceMs = nowMs;
       }
-      retryAtMs = nowMs + TopicLeaders.BACKOFF.delayMs(++failures);
-      leaders.announce(error, failingSinceMs);
+      retryAtMs = nowMs + TopicTracker.BACKOFF.delayMs(++failures);
+      tracker.announce(error, failingSinceMs);
     }
     lastError = error;
     paused.add(id);

@@ -66,7 +66,7 @@ public final class TopicWriter {
 
   private record Retry(int failures, long sinceMs, long atMs) {}
 
-  private final TopicLeaders leaders;
+  private final TopicTracker tracker;
   private final String topic;
   private final Compression compression;
   private final InitProducerId.Response producer;
@@ -88,15 +88,15 @@ public final class TopicWriter {
   private boolean interrupted;
 
   /** Takes the leaders of only that topic. */
-  public TopicWriter(TopicLeaders leaders, String topic, Compression compression)
+  public TopicWriter(TopicTracker tracker, String topic, Compression compression)
       throws InterruptedException {
-    this.leaders = leaders;
+    this.tracker = tracker;
     this.topic = topic;
     this.compression = compression;
     producer =
-        leaders.retrying(
+        tracker.retrying(
             () -> {
-              var response = leaders.cluster().sendToAnyBroker(TopicCalls.initProducerId());
+              var response = tracker.cluster().sendToAnyBroker(TopicCalls.initProducerId());
               ClusterException.check(response.errorCode(), null, "produce to topic " + topic);
               return response;
             });
@@ -137,7 +137,7 @@ public final class TopicWriter {
     for (Request request; (request = answered.poll()) != null; ) {
       onResponse(request);
     }
-    if (nowMs >= refreshAtMs || leaders.isOld()) {
+    if (nowMs >= refreshAtMs || tracker.isOld()) {
       refresh();
     }
     long lingerMs = urgent ? 0 : Math.min(MAX_LINGER_MS, MIN_LINGER_MS + active.size());
@@ -191,7 +191,7 @@ public final class TopicWriter {
 
   private int choosePartition(OutgoingRecord record) {
     if (record.partition() != null) {
-      return leaders.require(topic, record.partition()).partition();
+      return tracker.require(topic, record.partition()).partition();
     } else if (record.key() != null) {
       return KeyPartitioner.partitionOf(record.key(), partitions.size());
     }
@@ -200,7 +200,7 @@ public final class TopicWriter {
       stickyBytes = 0;
       for (int tried = 0; tried < partitions.size(); tried++) {
         stickyPartition = (stickyPartition + 1) % partitions.size();
-        if (leaders.of(partitions.get(stickyPartition).id).id() >= 0) {
+        if (tracker.leader(partitions.get(stickyPartition).id).exists()) {
           break;
         }
       }
@@ -221,7 +221,7 @@ public final class TopicWriter {
   private void refresh() {
     refreshAtMs = Long.MAX_VALUE;
     try {
-      leaders.refresh();
+      tracker.refresh();
       addPartitions();
     } catch (OperationException e) {
       abandon(String.valueOf(e.getMessage()));
@@ -234,7 +234,7 @@ public final class TopicWriter {
   }
 
   private void addPartitions() {
-    while (partitions.size() < leaders.partitions().size()) {
+    while (partitions.size() < tracker.partitions().size()) {
       partitions.add(new PartitionOutbox(new PartitionId(topic, partitions.size())));
     }
   }
@@ -246,7 +246,7 @@ public final class TopicWriter {
     List<PartitionOutbox> leaderless = new ArrayList<>();
     for (PartitionOutbox partition : active) {
       Retry retry = retries.get(partition);
-      int leader = leaders.of(partition.id).id();
+      int leader = tracker.leader(partition.id).id();
       if ((retry != null && nowMs < retry.atMs)
           || requestsInFlight.getOrDefault(leader, 0) >= REQUESTS_PER_BROKER
           || sizes.getOrDefault(leader, 0) >= REQUEST_BYTES) {
@@ -261,7 +261,7 @@ public final class TopicWriter {
       }
     }
     requests.forEach(this::send);
-    leaderless.forEach(partition -> onError(partition, TopicLeaders.noLeader(partition.id)));
+    leaderless.forEach(partition -> onError(partition, TopicTracker.noLeader(partition.id)));
     return !requests.isEmpty();
   }
 
@@ -278,7 +278,10 @@ public final class TopicWriter {
         new Request(
             brokerId,
             batches,
-            leaders.send(brokerId, TopicCalls.produce(encoded, ClusterClient.ADMIN_TIMEOUT_MS)));
+            tracker
+                .cluster()
+                .submit(
+                    brokerId, TopicCalls.produce(encoded, ClusterClient.ADMIN_TIMEOUT_MS), false));
     var unused = request.response.whenComplete((response, error) -> answered.add(request));
   }
 
@@ -331,15 +334,15 @@ public final class TopicWriter {
       return;
     }
     Retry last = retries.getOrDefault(partition, new Retry(0, nowMs, nowMs));
-    if (!PartitionOutbox.isTransient(error) || nowMs - last.sinceMs > leaders.timeoutMs()) {
+    if (!PartitionOutbox.isTransient(error) || nowMs - last.sinceMs > tracker.timeoutMs()) {
       active.remove(partition);
       fail(partition.oldestLine(), error.getMessage());
       return;
     }
-    long atMs = nowMs + TopicLeaders.BACKOFF.delayMs(last.failures + 1);
+    long atMs = nowMs + TopicTracker.BACKOFF.delayMs(last.failures + 1);
     retries.put(partition, new Retry(last.failures + 1, last.sinceMs, atMs));
     refreshAtMs = Math.min(refreshAtMs, atMs);
-    leaders.announce(error, last.sinceMs);
+    tracker.announce(error, last.sinceMs);
   }
 
   private static @Nullable ClusterException errorOf(

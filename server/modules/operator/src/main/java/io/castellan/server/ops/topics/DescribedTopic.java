@@ -8,7 +8,6 @@ import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.LogDirUsage;
 import io.castellan.server.ops.client.PartitionHealth;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -66,10 +65,8 @@ public record DescribedTopic(
         .forEach(p -> leaders.add(p.leaderId()));
 
     List<Metadata.Response.Topic> topics = List.of(topic);
-    Map<PartitionId, Long> starts =
-        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST, onFailure);
-    Map<PartitionId, Long> ends =
-        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.LATEST, onFailure);
+    Map<PartitionId, Long> starts = kafka.leaders(topics).offsets(TopicCalls.EARLIEST, onFailure);
+    Map<PartitionId, Long> ends = kafka.leaders(topics).offsets(TopicCalls.LATEST, onFailure);
     Map<PartitionId, Long> sizes =
         LogDirUsage.fetch(kafka, leaders, topics, onFailure).partitionSizes();
 

@@ -3,10 +3,10 @@ package io.castellan.server.ops.topics;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,15 +36,13 @@ public record PartitionTiers(
     if (Boolean.FALSE.equals(enabled)) {
       return Map.of();
     }
-    Map<PartitionId, Integer> leaders = PartitionOffsetLookup.leaders(List.of(topic));
+    PartitionLeaders leaders = kafka.leaders(List.of(topic));
     Map<PartitionId, Long> uploaded =
-        PartitionOffsetLookup.fetchTier(
-            kafka, leaders, TopicCalls.LATEST_TIERED, enabled == null ? failure -> {} : onFailure);
+        leaders.offsets(TopicCalls.LATEST_TIERED, enabled == null ? failure -> {} : onFailure);
     if (enabled == null && uploaded.values().stream().allMatch(offset -> offset < 0)) {
       return Map.of();
     }
-    Map<PartitionId, Long> localStarts =
-        PartitionOffsetLookup.fetchTier(kafka, leaders, TopicCalls.EARLIEST_LOCAL, onFailure);
+    Map<PartitionId, Long> localStarts = leaders.offsets(TopicCalls.EARLIEST_LOCAL, onFailure);
     Map<PartitionId, PartitionTiers> tiers = new HashMap<>();
     for (Metadata.Response.Partition partition : topic.partitions()) {
       PartitionId id = new PartitionId(name, partition.partitionIndex());

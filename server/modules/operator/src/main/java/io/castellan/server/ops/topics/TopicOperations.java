@@ -6,8 +6,7 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.MetadataCalls;
-import io.castellan.server.kafkaclient.PartitionId;
-import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
@@ -15,13 +14,9 @@ import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.kafkaclient.admin.TopicDraft;
 import io.castellan.server.ops.client.ConfigUnits;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.client.PartitionOffsetLookup;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,23 +90,18 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   /** Also waits for the leaders, which are in the metadata before they have opened their logs. */
   private void awaitPartitions(String name, int count) {
-    Map<PartitionId, Integer> leaders = new HashMap<>();
+    PartitionLeaders leaders = kafka.leaders(List.of());
     barrier.await(
         metadata(name),
         topic -> {
-          leaders.putAll(PartitionOffsetLookup.leaders(List.of(topic)));
+          topic.partitions().stream()
+              .filter(each -> each.leaderId() >= 0)
+              .forEach(each -> leaders.update(topic, each));
           return topic.partitions().size() >= count
               || topic.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code();
         });
-    Map<Integer, List<TopicCalls.Lookup>> lookups = new TreeMap<>();
-    leaders.forEach(
-        (id, leader) ->
-            lookups
-                .computeIfAbsent(leader, key -> new ArrayList<>())
-                .add(new TopicCalls.Lookup(name, id.partition(), TopicCalls.LATEST)));
-    Map<Integer, KafkaCall<?, List<TopicCalls.Found>>> calls = new TreeMap<>();
-    lookups.forEach((leader, own) -> calls.put(leader, TopicCalls.listOffsets(own, false, 0)));
-    barrier.await(calls, ends -> ends.stream().noneMatch(end -> end.error().isRetriable()));
+    barrier.await(
+        leaders.endCalls(), ends -> ends.stream().noneMatch(end -> end.error().isRetriable()));
   }
 
   private static KafkaCall<?, Metadata.Response.Topic> metadata(String name) {

@@ -150,7 +150,7 @@ class RangeReaderTest {
         new ClusterClient(
             () -> List.of(new HostPort("scripted", 1)), (address, id) -> new Broker())) {
       new RangeReader(
-              new TopicLeaders(cluster, List.of("t"), timeoutMs, notice -> {}),
+              new TopicTracker(cluster, List.of("t"), timeoutMs, notice -> {}),
               new ReadRange(Map.of(ID, start), Map.of(ID, end), false, true))
           .read(
               (id, record) ->

@@ -1,7 +1,5 @@
 package io.castellan.server.ops.records;
 
-import static java.util.Objects.requireNonNull;
-
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
@@ -9,27 +7,24 @@ import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.PartitionLeaders;
+import io.castellan.server.kafkaclient.PartitionLeaders.Leader;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lane.Clock;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The leaders of the topics that a reader or a writer uses, and how long it waits for them. Not
- * thread-safe.
+ * Follows the topics that a reader or a writer uses: it keeps their leaders current, notices a
+ * deletion, and decides how long to wait out a failure. Not thread-safe.
  */
-public final class TopicLeaders {
+public final class TopicTracker {
   static final RetryBackoff BACKOFF = new RetryBackoff(20, 1_000);
 
   /** A failure that lasts this long is announced, so that the command does not seem to hang. */
@@ -42,16 +37,12 @@ public final class TopicLeaders {
   private static final long DELETION_MS = 5_000;
 
   private static final long MAX_AGE_MS = 10_000;
-  private static final Leader NONE = new Leader(-1, -1, Uuid.ZERO);
-
-  /** A partition's leader, whose id is -1 if there is none. */
-  record Leader(int id, int epoch, Uuid topicId) {}
 
   private final ClusterClient cluster;
   private final Set<String> topics;
   private final long timeoutMs;
   private final Consumer<String> notices;
-  private final Map<PartitionId, Leader> leaders = new HashMap<>();
+  private final PartitionLeaders leaders;
   private final Map<String, Long> missingSinceMs = new HashMap<>();
   private long refreshedMs;
   private long noticedMs = Long.MIN_VALUE;
@@ -61,10 +52,11 @@ public final class TopicLeaders {
    *
    * @param timeoutMs how long later failures are retried
    */
-  public TopicLeaders(
+  public TopicTracker(
       ClusterClient cluster, Collection<String> topics, long timeoutMs, Consumer<String> notices)
       throws InterruptedException {
     this.cluster = cluster;
+    this.leaders = PartitionLeaders.checkingEpochs(cluster);
     this.topics = Set.copyOf(topics);
     this.timeoutMs = timeoutMs;
     this.notices = notices;
@@ -73,10 +65,10 @@ public final class TopicLeaders {
       var first = new PartitionId(topic, 0);
       retrying(
           () -> {
-            if (!leaders.containsKey(first)) {
+            if (!partitions().contains(first)) {
               refresh();
             }
-            if (!leaders.containsKey(first)) {
+            if (!partitions().contains(first)) {
               throw noLeader(first);
             }
             return first;
@@ -86,14 +78,14 @@ public final class TopicLeaders {
 
   /** Returns all partitions of the topics. Their number only grows. */
   public Set<PartitionId> partitions() {
-    return Collections.unmodifiableSet(leaders.keySet());
+    return leaders.partitions();
   }
 
   /** Fails unless a partition exists. */
   public PartitionId require(String topic, int partition) {
     var id = new PartitionId(topic, partition);
-    if (!leaders.containsKey(id)) {
-      long count = leaders.keySet().stream().filter(each -> each.topic().equals(topic)).count();
+    if (!partitions().contains(id)) {
+      long count = partitions().stream().filter(each -> each.topic().equals(topic)).count();
       throw OperationException.notFound(
           "Topic "
               + topic
@@ -114,8 +106,8 @@ public final class TopicLeaders {
     return timeoutMs;
   }
 
-  Leader of(PartitionId id) {
-    return leaders.getOrDefault(id, NONE);
+  Leader leader(PartitionId id) {
+    return leaders.get(id);
   }
 
   boolean isOld() {
@@ -139,17 +131,18 @@ public final class TopicLeaders {
     refreshedMs = Clock.SYSTEM.monotonicMs();
     for (var topic : metadata.topics()) {
       String name = String.valueOf(topic.name());
-      Leader known = leaders.get(new PartitionId(name, 0));
+      var first = new PartitionId(name, 0);
+      boolean isKnown = partitions().contains(first);
       ErrorCode error = ErrorCode.forCode(topic.errorCode());
       if (error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
         long missingMs = refreshedMs - missingSinceMs.computeIfAbsent(name, key -> refreshedMs);
-        if (missingMs > (known == null ? CREATION_MS : DELETION_MS)) {
+        if (missingMs > (isKnown ? DELETION_MS : CREATION_MS)) {
           throw OperationException.notFound(
               "Topic "
                   + name
-                  + (known == null
-                      ? " does not exist. Create it with castellan topic create."
-                      : " was deleted."));
+                  + (isKnown
+                      ? " was deleted."
+                      : " does not exist. Create it with castellan topic create."));
         }
         continue;
       }
@@ -158,14 +151,11 @@ public final class TopicLeaders {
         ClusterException.check(topic.errorCode(), null, "describe topic " + name);
       }
       Uuid id = topic.topicId();
-      if (known != null && !known.topicId.isZero() && !id.isZero() && !id.equals(known.topicId)) {
+      Uuid knownId = leaders.get(first).topicId();
+      if (!knownId.isZero() && !id.isZero() && !id.equals(knownId)) {
         throw OperationException.conflict("Topic " + name + " was deleted and created again.");
       }
-      for (var each : topic.partitions()) {
-        leaders.put(
-            new PartitionId(name, each.partitionIndex()),
-            new Leader(each.leaderId(), each.leaderEpoch(), id));
-      }
+      leaders.update(topic);
     }
   }
 
@@ -178,41 +168,27 @@ public final class TopicLeaders {
     Map<PartitionId, Long> offsets = new HashMap<>();
     return retrying(
         () -> {
-          Map<Integer, List<TopicCalls.Lookup>> lookups = new HashMap<>();
-          for (PartitionId id : ids) {
-            if (offsets.containsKey(id)) {
-              continue;
-            } else if (of(id).id < 0) {
+          Map<PartitionId, Long> asked = PartitionLeaders.at(ids, timestamp);
+          asked.keySet().removeAll(offsets.keySet());
+          for (PartitionId id : asked.keySet()) {
+            if (!leader(id).exists()) {
               throw noLeader(id);
             }
-            lookups
-                .computeIfAbsent(of(id).id, broker -> new ArrayList<>())
-                .add(new TopicCalls.Lookup(id.topic(), id.partition(), timestamp, of(id).epoch));
           }
-          Map<Integer, List<TopicCalls.Found>> results =
-              cluster.sendToAll(
-                  lookups.keySet(),
-                  broker ->
-                      TopicCalls.listOffsets(
-                          requireNonNull(lookups.get(broker)),
-                          readCommitted,
-                          ClusterClient.ADMIN_TIMEOUT_MS));
-          for (var found : results.values().stream().flatMap(List::stream).toList()) {
-            var id = new PartitionId(found.topic(), found.partition());
-            ClusterException.check(found.error().code(), null, "find the offsets of " + id);
-            offsets.put(id, found.offset());
-          }
+          leaders
+              .find(
+                  asked,
+                  readCommitted,
+                  (led, failure) -> {
+                    throw failure;
+                  })
+              .forEach(
+                  (id, found) -> {
+                    ClusterException.check(found.error().code(), null, "find the offsets of " + id);
+                    offsets.put(id, found.offset());
+                  });
           return offsets;
         });
-  }
-
-  /** Sends a request, and reports every failure through the result. */
-  <T> CompletableFuture<T> send(int brokerId, KafkaCall<?, T> call) {
-    try {
-      return cluster.sendAsync(brokerId, call, false);
-    } catch (ClusterException e) {
-      return CompletableFuture.failedFuture(e);
-    }
   }
 
   /** Repeats an idempotent operation, with new metadata, until it succeeds or the time is up. */
