@@ -17,7 +17,6 @@ import io.castellan.server.balance.BalanceGoal;
 import io.castellan.server.balance.BalancePlan;
 import io.castellan.server.balance.BalanceRun;
 import io.castellan.server.balance.BalanceState;
-import io.castellan.server.balance.ConfigAdmin;
 import io.castellan.server.balance.LoadSnapshot;
 import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.QuorumProbe;
@@ -32,6 +31,7 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.admin.ConfigAdmin;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.lifecycle.Closer;
@@ -555,7 +555,7 @@ class BalanceAccidentsTest {
     // The next batch restores a rate that kafka-reassign-partitions.sh --verify has deleted.
     for (Machine broker : cluster.brokers) {
       new ConfigAdmin(client)
-          .alter(broker.id, Map.of(MoveThrottle.RATE_KEYS.get(broker == spare ? 1 : 0), ""));
+          .alterBroker(broker.id, Map.of(MoveThrottle.RATE_KEYS.get(broker == spare ? 1 : 0), ""));
     }
     Await.eventually(
         () -> {

@@ -4,6 +4,7 @@ import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.LegacyBalanceKeys;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.admin.ConfigAdmin;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;

@@ -10,6 +10,7 @@ import io.castellan.server.cli.Invocation;
 import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.admin.ConfigAdmin;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.Set;

@@ -5,6 +5,7 @@ import io.castellan.server.balance.core.Move;
 import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.LegacyBalanceKeys;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.admin.ConfigAdmin;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -83,7 +84,7 @@ public final class MoveThrottle {
                 }
               }
               if (!values.isEmpty()) {
-                configs.alter(id, values);
+                configs.alterBroker(id, values);
               }
             });
     return foreign;

@@ -5,7 +5,6 @@ import static io.castellan.server.kafkaclient.ClusterClient.ADMIN_TIMEOUT_MS;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
@@ -76,36 +75,6 @@ public final class ClusterAdmin {
         .check("add partitions to topic " + topic);
   }
 
-  /** Returns all keys of a resource, with their documentation. */
-  public DescribedConfig config(ConfigTarget target) {
-    return askOwner(target, ConfigCalls.document(target))
-        .orThrow("describe the config of " + target);
-  }
-
-  /** Applies all edits or none. Before Kafka 2.3, it can undo a concurrent change of a topic. */
-  public void alterConfig(ConfigTarget target, List<ConfigEdit> edits) {
-    AdminError error;
-    try {
-      error = askOwner(target, ConfigCalls.alter(target, edits));
-    } catch (ClusterException e) {
-      // A broker's config has passwords, which cannot be read and so would be lost.
-      if (e.error() != ErrorCode.UNSUPPORTED_VERSION || target.type() != ConfigTarget.Type.TOPIC) {
-        throw e;
-      }
-      Map<String, String> config = new TreeMap<>();
-      for (DescribedConfig.Entry entry : config(target).own()) {
-        if (entry.value() == null) {
-          throw e;
-        }
-        config.put(entry.name(), entry.value());
-      }
-      edits.forEach(edit -> config.compute(edit.key(), (key, old) -> edit.value()));
-      error = askOwner(target, ConfigCalls.replace(target, config));
-    }
-    error.check(
-        "change " + (edits.size() == 1 ? edits.get(0).key() : "the config") + " of " + target);
-  }
-
   public List<ScramUser> scramUsers() {
     return cluster.sendToAnyBroker(ScramCalls.describe()).orThrow("list SCRAM users");
   }
@@ -164,16 +133,11 @@ public final class ClusterAdmin {
     return retrying(() -> cluster.sendToController(call), error -> error);
   }
 
-  private <T> T askOwner(ConfigTarget target, KafkaCall<?, T> call) {
-    return target.ownSource() == ConfigSource.DYNAMIC_BROKER
-        ? cluster.send(Integer.parseInt(target.name()), call)
-        : cluster.sendToAnyBroker(call);
-  }
-
   /** Fills in a broker's defaults, which it does not apply itself before Kafka 2.4. */
   private TopicDraft withDefaults(TopicDraft topic) {
     DescribedConfig broker =
-        config(ConfigTarget.broker(cluster.metadata(List.of()).controllerId()));
+        new ConfigAdmin(cluster)
+            .describe(ConfigTarget.broker(cluster.metadata(List.of()).controllerId()));
     int partitions = broker.value(PARTITIONS_KEY).map(Integer::valueOf).orElse(topic.partitions());
     short replicas = broker.value(REPLICAS_KEY).map(Short::valueOf).orElse(topic.replicas());
     return new TopicDraft(

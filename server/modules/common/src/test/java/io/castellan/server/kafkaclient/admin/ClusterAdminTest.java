@@ -146,12 +146,13 @@ class ClusterAdminTest {
                 ? new AlterConfigs.Response(0, List.of(altered))
                 : config;
     var edits = List.of(new ConfigEdit("deleted", null), new ConfigEdit("new", ""));
-    admin.alterConfig(ConfigTarget.topic("t"), edits);
+    new ConfigAdmin(cluster).alter(ConfigTarget.topic("t"), edits);
     var sent = ((AlterConfigs.Request) requests.get(1)).resources().get(0).configs();
     assertEquals(
         List.of("kept=1", "new="), sent.stream().map(c -> c.name() + "=" + c.value()).toList());
     assertFails(
-        ErrorCode.UNSUPPORTED_VERSION, () -> admin.alterConfig(ConfigTarget.broker(1), edits));
+        ErrorCode.UNSUPPORTED_VERSION,
+        () -> new ConfigAdmin(cluster).alter(ConfigTarget.broker(1), edits));
   }
 
   private static void assertFails(ErrorCode error, Runnable call) {

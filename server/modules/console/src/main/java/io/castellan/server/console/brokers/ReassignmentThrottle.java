@@ -3,12 +3,12 @@ package io.castellan.server.console.brokers;
 import static io.castellan.server.balance.MoveThrottle.RATE_KEYS;
 import static io.castellan.server.balance.MoveThrottle.REPLICA_KEYS;
 
-import io.castellan.server.balance.ConfigAdmin;
 import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.ConfigAdmin;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
@@ -58,11 +58,10 @@ public record ReassignmentThrottle(
     List<String> names =
         cluster.partitions().keySet().stream().map(PartitionId::topic).distinct().toList();
     List<String> throttled =
-        new ConfigAdmin(kafka.cluster())
-            .topicValues(names, REPLICA_KEYS).entrySet().stream()
-                .filter(topic -> !topic.getValue().equals(UNSET))
-                .map(Map.Entry::getKey)
-                .toList();
+        kafka.configs().topicValues(names, REPLICA_KEYS).entrySet().stream()
+            .filter(topic -> !topic.getValue().equals(UNSET))
+            .map(Map.Entry::getKey)
+            .toList();
     return new ReassignmentThrottle(
         fetchRates(kafka, cluster.liveBrokers().keySet(), onFailure), throttled);
   }
@@ -151,9 +150,9 @@ public record ReassignmentThrottle(
       Map<String, List<String>> lists,
       Collection<Integer> brokers,
       String rate) {
-    ConfigAdmin configs = new ConfigAdmin(kafka.cluster());
+    ConfigAdmin configs = kafka.configs();
     configs.alterTopics(REPLICA_KEYS, lists);
     brokers.forEach(
-        id -> configs.alter(id, Map.of(RATE_KEYS.get(0), rate, RATE_KEYS.get(1), rate)));
+        id -> configs.alterBroker(id, Map.of(RATE_KEYS.get(0), rate, RATE_KEYS.get(1), rate)));
   }
 }

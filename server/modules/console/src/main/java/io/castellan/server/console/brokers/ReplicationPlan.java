@@ -6,9 +6,7 @@ import io.castellan.server.balance.core.ReassignmentPlanner;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.failure.OperationException;
-import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
-import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.nio.charset.StandardCharsets;
@@ -60,20 +58,16 @@ final class ReplicationPlan {
   }
 
   private static void checkMinIsr(KafkaClusterClient kafka, String topic, int factor) {
-    DescribedConfig result =
-        kafka.sendToAnyBroker(ConfigCalls.describe(ConfigTarget.topic(topic), List.of(MIN_ISR)));
-    result.error().check("read " + MIN_ISR + " of topic " + topic);
-    for (DescribedConfig.Entry config : result.entries()) {
-      if (config.value() != null && Integer.parseInt(config.value().strip()) > factor) {
-        throw OperationException.conflict(
-            "Topic "
-                + topic
-                + " has "
-                + MIN_ISR
-                + "="
-                + config.value()
-                + ", which is more than the new replication factor. Lower it first.");
-      }
+    String minIsr = kafka.configs().value(ConfigTarget.topic(topic), MIN_ISR);
+    if (!minIsr.isEmpty() && Integer.parseInt(minIsr.strip()) > factor) {
+      throw OperationException.conflict(
+          "Topic "
+              + topic
+              + " has "
+              + MIN_ISR
+              + "="
+              + minIsr
+              + ", which is more than the new replication factor. Lower it first.");
     }
   }
 

@@ -19,6 +19,7 @@ import io.castellan.server.kafkaclient.admin.AclCalls;
 import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ClusterAdmin;
+import io.castellan.server.kafkaclient.admin.ConfigAdmin;
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.OffsetCalls;
@@ -100,7 +101,7 @@ public final class StateWriter {
             .map(entry -> new ConfigEdit(entry.getKey(), entry.getValue()))
             .toList();
     if (!edits.isEmpty()) {
-      admin.alterConfig(ConfigTarget.group(group), edits);
+      new ConfigAdmin(target).alter(ConfigTarget.group(group), edits);
       barrier.await(
           ConfigTarget.group(group),
           now -> now.error().failed() || edits.stream().allMatch(now::shows));

@@ -67,7 +67,7 @@ public record ConfigResource(ConfigTarget target) {
 
   /** Returns all config keys of this resource, sorted by name. */
   public List<ConfigEntry> describe(KafkaClusterClient kafka) {
-    return kafka.admin().config(target).entries().stream()
+    return kafka.configs().describe(target).entries().stream()
         .map(
             config ->
                 new ConfigEntry(
@@ -102,7 +102,7 @@ public record ConfigResource(ConfigTarget target) {
   /** Sets a config key to a value that may have a unit, or removes it if that is null. */
   public void alter(KafkaClusterClient kafka, String key, @Nullable String text) {
     var edit = new ConfigEdit(key, text == null ? null : ConfigUnits.toPlain(key, text));
-    kafka.admin().alterConfig(target, List.of(edit));
+    kafka.configs().alter(target, List.of(edit));
     kafka.briefBarrier().await(target, config -> config.error().failed() || config.shows(edit));
   }
 

@@ -12,8 +12,7 @@ import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
 import io.castellan.server.kafkaclient.admin.ClusterAdmin;
-import io.castellan.server.kafkaclient.admin.ConfigCalls;
-import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.kafkaclient.admin.ConfigAdmin;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -57,6 +56,10 @@ public final class KafkaClusterClient implements AutoCloseable {
     return admin;
   }
 
+  public ConfigAdmin configs() {
+    return new ConfigAdmin(cluster);
+  }
+
   public ClusterClient cluster() {
     return cluster;
   }
@@ -85,13 +88,6 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   public PartitionLeaders leaders(Collection<Metadata.Response.Topic> topics) {
     return PartitionLeaders.of(cluster, topics);
-  }
-
-  /** Returns the value of one key of a topic's config, which is empty if it has none. */
-  public String topicConfig(String topic, String key) {
-    var config = sendToAnyBroker(ConfigCalls.describe(ConfigTarget.topic(topic), List.of(key)));
-    config.error().check("read " + key + " of topic " + topic);
-    return config.value(key).orElse("");
   }
 
   /** Returns a barrier for a user who would rather see the old state than wait. */

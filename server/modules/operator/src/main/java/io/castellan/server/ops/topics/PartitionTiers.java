@@ -5,6 +5,7 @@ import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.PartitionLeaders;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.util.HashMap;
@@ -61,7 +62,10 @@ public record PartitionTiers(
   /** Returns null if the user may not read the topic's config. */
   static @Nullable Boolean isEnabled(KafkaClusterClient kafka, String topic) {
     try {
-      return kafka.topicConfig(topic, "remote.storage.enable").equalsIgnoreCase("true");
+      return kafka
+          .configs()
+          .value(ConfigTarget.topic(topic), "remote.storage.enable")
+          .equalsIgnoreCase("true");
     } catch (OperationException e) {
       return null;
     }

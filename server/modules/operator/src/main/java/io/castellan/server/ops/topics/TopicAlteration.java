@@ -42,7 +42,7 @@ public record TopicAlteration(
     List<Step> steps = new ArrayList<>();
     List<String> risks = new ArrayList<>();
     if (!wanted.isEmpty()) {
-      DescribedConfig config = kafka.admin().config(ConfigTarget.topic(name));
+      DescribedConfig config = kafka.configs().describe(ConfigTarget.topic(name));
       for (ConfigEdit edit : wanted) {
         String key = edit.key();
         if (edit.value() == null

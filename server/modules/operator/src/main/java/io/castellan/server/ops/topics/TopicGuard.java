@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 import io.castellan.server.ops.client.KafkaClusterClient;
@@ -91,7 +92,7 @@ public final class TopicGuard {
 
   private static boolean mayBeCompacted(KafkaClusterClient kafka, String topic) {
     try {
-      return kafka.topicConfig(topic, "cleanup.policy").equals("compact");
+      return kafka.configs().value(ConfigTarget.topic(topic), "cleanup.policy").equals("compact");
     } catch (OperationException notPermitted) {
       return true;
     }

@@ -67,7 +67,7 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
   /** Applies all edits or none. Their values have no units. */
   public void configure(String name, List<ConfigEdit> edits) {
     ConfigTarget target = ConfigTarget.topic(name);
-    kafka.admin().alterConfig(target, edits);
+    kafka.configs().alter(target, edits);
     barrier.await(
         target,
         config -> config.error().failed() || edits.stream().allMatch(edit -> shows(config, edit)));

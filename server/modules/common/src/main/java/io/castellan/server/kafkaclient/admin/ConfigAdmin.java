@@ -1,14 +1,11 @@
-package io.castellan.server.balance;
+package io.castellan.server.kafkaclient.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.RequestBatches;
-import io.castellan.server.kafkaclient.admin.ChangeBarrier;
-import io.castellan.server.kafkaclient.admin.ConfigCalls;
-import io.castellan.server.kafkaclient.admin.ConfigEdit;
-import io.castellan.server.kafkaclient.admin.ConfigTarget;
-import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +16,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads and changes dynamic configs. A change waits a little for the brokers to apply it. */
+/**
+ * Reads and changes dynamic configs. The changes that take a map wait a little for the brokers to
+ * apply them. Thread-safe.
+ */
 public final class ConfigAdmin {
   private static final int TOPICS_PER_REQUEST = 1_000;
   private static final int PROPAGATION_MS = 5_000;
@@ -31,13 +31,54 @@ public final class ConfigAdmin {
     this.client = client;
   }
 
+  /** Returns all keys of a resource, with their documentation. */
+  public DescribedConfig describe(ConfigTarget target) {
+    return askOwner(target, ConfigCalls.document(target))
+        .orThrow("describe the config of " + target);
+  }
+
+  /**
+   * Applies all edits or none, and does not wait for the brokers. Before Kafka 2.3, it can undo a
+   * concurrent change of a topic.
+   */
+  public void alter(ConfigTarget target, List<ConfigEdit> edits) {
+    AdminError error;
+    try {
+      error = askOwner(target, ConfigCalls.alter(target, edits));
+    } catch (ClusterException e) {
+      // A broker's config has passwords, which cannot be read and so would be lost.
+      if (e.error() != ErrorCode.UNSUPPORTED_VERSION || target.type() != ConfigTarget.Type.TOPIC) {
+        throw e;
+      }
+      Map<String, String> config = new TreeMap<>();
+      for (DescribedConfig.Entry entry : describe(target).own()) {
+        if (entry.value() == null) {
+          throw e;
+        }
+        config.put(entry.name(), entry.value());
+      }
+      edits.forEach(edit -> config.compute(edit.key(), (key, old) -> edit.value()));
+      error = askOwner(target, ConfigCalls.replace(target, config));
+    }
+    error.check(
+        "change " + (edits.size() == 1 ? edits.get(0).key() : "the config") + " of " + target);
+  }
+
+  /** Returns the value of one key, which is empty if it has none. */
+  public String value(ConfigTarget target, String key) {
+    return askOwner(target, ConfigCalls.describe(target, List.of(key)))
+        .orThrow("read " + key + " of " + target)
+        .value(key)
+        .orElse("");
+  }
+
   /** Returns the keys of the default dynamic config of all brokers. */
-  Set<String> defaultKeys() {
-    return keys(client.sendToAnyBroker(describe(ConfigTarget.ALL_BROKERS)));
+  public Set<String> defaultKeys() {
+    return keys(client.sendToAnyBroker(allKeys(ConfigTarget.ALL_BROKERS)));
   }
 
   /** Returns the defaults that have a prefix, as each broker that responds describes them. */
-  Stream<DescribedConfig.Entry> describedByEach(String prefix) {
+  public Stream<DescribedConfig.Entry> describedByEach(String prefix) {
     Map<Integer, KafkaCall<?, DescribedConfig>> calls = new TreeMap<>();
     client
         .liveBrokers()
@@ -48,18 +89,18 @@ public final class ConfigAdmin {
   }
 
   /** Deletes a key of a live broker's own config, and returns whether it was set. */
-  boolean delete(int brokerId, String key) {
+  public boolean delete(int brokerId, String key) {
     boolean isSet =
         client.liveBrokers().contains(brokerId)
-            && keys(client.send(brokerId, describe(ConfigTarget.broker(brokerId)))).contains(key);
+            && keys(client.send(brokerId, allKeys(ConfigTarget.broker(brokerId)))).contains(key);
     if (isSet) {
-      alter(brokerId, Map.of(key, ""));
+      alterBroker(brokerId, Map.of(key, ""));
     }
     return isSet;
   }
 
   /** Changes the default config of all brokers. An empty value deletes its key. */
-  void alterDefaults(Map<String, String> values) {
+  public void alterDefaults(Map<String, String> values) {
     if (!values.isEmpty()) {
       // In ZooKeeper mode, Apache's brokers can overwrite each other's changes.
       client
@@ -70,16 +111,16 @@ public final class ConfigAdmin {
   }
 
   /** Returns the keys of each live broker's own dynamic config. */
-  Map<Integer, Set<String>> brokerKeys() {
+  public Map<Integer, Set<String>> brokerKeys() {
     Map<Integer, Set<String>> keys = new TreeMap<>();
     client
-        .sendToAll(client.liveBrokers(), id -> describe(ConfigTarget.broker(id)))
+        .sendToAll(client.liveBrokers(), id -> allKeys(ConfigTarget.broker(id)))
         .forEach((id, config) -> keys.put(id, keys(config)));
     return keys;
   }
 
   /** Changes a broker's own config. An empty value deletes its key. */
-  public void alter(int brokerId, Map<String, String> values) {
+  public void alterBroker(int brokerId, Map<String, String> values) {
     ConfigTarget broker = ConfigTarget.broker(brokerId);
     client
         .send(brokerId, ConfigCalls.alter(broker, edits(values)))
@@ -123,12 +164,18 @@ public final class ConfigAdmin {
   }
 
   /** Fails unless the user may change these topics' key. */
-  void requireAlterable(Set<String> topics, String key) {
+  public void requireAlterable(Set<String> topics, String key) {
     Map<String, List<ConfigEdit>> edits = new TreeMap<>();
     topics.forEach(topic -> edits.put(topic, List.of(new ConfigEdit(key, null))));
     if (!edits.isEmpty()) {
       send(edits, true);
     }
+  }
+
+  private <T> T askOwner(ConfigTarget target, KafkaCall<?, T> call) {
+    return target.ownSource() == ConfigSource.DYNAMIC_BROKER
+        ? client.send(Integer.parseInt(target.name()), call)
+        : client.sendToAnyBroker(call);
   }
 
   private void send(Map<String, List<ConfigEdit>> edits, boolean validateOnly) {
@@ -137,7 +184,7 @@ public final class ConfigAdmin {
         .forEach((topic, e) -> e.ignoring(GONE).check("change the config of topic " + topic));
   }
 
-  private static KafkaCall<?, DescribedConfig> describe(ConfigTarget brokers) {
+  private static KafkaCall<?, DescribedConfig> allKeys(ConfigTarget brokers) {
     return ConfigCalls.describe(brokers, null);
   }
 
