@@ -14,7 +14,7 @@ public interface RunStore {
   CompletableFuture<BrokerRun> lastRun();
 
   /** Returns the id of each replica's directory, if the metadata has those. */
-  Map<TopicPartition, String> homes();
+  Map<TopicPartition, String> assignedDirectories();
 
   /** Returns whether the cluster knows of no other broker. */
   boolean isAlone() throws Exception;

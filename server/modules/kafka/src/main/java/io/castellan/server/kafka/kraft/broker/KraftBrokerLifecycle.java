@@ -25,6 +25,7 @@ import io.castellan.server.kafka.membership.BrokerResources;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.RunRecorder;
 import io.castellan.server.kafka.membership.RunStore;
 import io.castellan.server.kafka.membership.StartGuard;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
@@ -77,7 +78,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
   private @Nullable LogDirectories directories;
-  private @Nullable StartGuard guard;
+  private @Nullable RunRecorder recorder;
   private volatile @Nullable BrokerSession session;
   private @Nullable ReplicaManager logs;
   private @Nullable ReplicaPublisher publisher;
@@ -128,21 +129,22 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void checkDirectories() throws Exception {
     RunStore runs = new KraftRunStore(settings, node::image, session()::epoch, store);
-    guard = new StartGuard(requireNonNull(directories), runs, store, settings.nodeId());
-    guard.check(config.settings());
-    node.previousRun().check(directories, node.image(), runs.homes().keySet());
+    recorder = new RunRecorder(requireNonNull(directories), runs, settings.nodeId());
+    var guard = new StartGuard(directories, runs, store, settings.nodeId());
+    recorder.setReplicas(guard.check(config.settings()));
+    node.previousRun().check(directories, node.image(), runs.assignedDirectories().keySet());
   }
 
   @Override
   public void recordStart() throws Exception {
-    requireNonNull(guard).recordStart();
+    requireNonNull(recorder).recordStart();
     node.previousRun().setAhead(false);
   }
 
   @Override
   public void recordStop() throws Exception {
     closed = true; // What would apply a new image has stopped.
-    requireNonNull(guard).recordStop(node.image().cluster());
+    requireNonNull(recorder).recordStop(node.image().cluster());
   }
 
   @Override
@@ -160,7 +162,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   public void onLogsLoaded(ReplicaManager loaded) {
     logs = loaded;
     // The controller chooses the epoch, and its response may be lost.
-    requireNonNull(guard).expect(Long.MAX_VALUE);
+    requireNonNull(recorder).expect(Long.MAX_VALUE);
     if (node.image().version().hasDirectories()) {
       loaded.epochGuard().enable();
     }
@@ -353,7 +355,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
                     refusal -> {
                       if (refusal == null && session().epoch() != epoch) {
                         // Apache Kafka 3's controller gives an amended registration a new epoch.
-                        requireNonNull(guard).expect(session().epoch());
+                        requireNonNull(recorder).expect(session().epoch());
                       } else if (refusal != null) {
                         log.error(
                             "Failed to update the broker's registration; retrying. {}", refusal);

@@ -56,15 +56,15 @@ record KraftRunStore(
   }
 
   @Override
-  public Map<TopicPartition, String> homes() {
-    Map<TopicPartition, String> homes = new HashMap<>();
+  public Map<TopicPartition, String> assignedDirectories() {
+    Map<TopicPartition, String> directories = new HashMap<>();
     for (TopicImage topic : image.get().cluster().topics().values()) {
       for (PartitionImage partition : topic.partitions()) {
         if (partition.replicas().contains(settings.nodeId())) {
           Uuid id = DirectoryIds.of(partition, settings.nodeId());
           String reserved =
-              id.equals(DirectoryIds.LOST) ? StartDecision.NOWHERE : StartDecision.ANYWHERE;
-          homes.put(
+              id.equals(DirectoryIds.LOST) ? StartDecision.OFFLINE : StartDecision.UNASSIGNED;
+          directories.put(
               new TopicPartition(topic.name(), partition.partition()),
               DirectoryIds.isReserved(id) || id.equals(DirectoryReporter.WITHDRAWN)
                   ? reserved
@@ -72,7 +72,7 @@ record KraftRunStore(
         }
       }
     }
-    return homes;
+    return directories;
   }
 
   @Override

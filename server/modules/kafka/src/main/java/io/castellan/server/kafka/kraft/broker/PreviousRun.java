@@ -50,7 +50,7 @@ public final class PreviousRun {
   private final Set<Uuid> seenTopics;
 
   /** The topics of which a peer has left an ISR and has not stopped cleanly. */
-  private final Set<Uuid> withStraggler = new HashSet<>();
+  private final Set<Uuid> withLaggingPeer = new HashSet<>();
 
   /** Takes the copy's image, and how far Castellan has followed the log. */
   public PreviousRun(KraftSettings settings, MetadataImage local, long followedOffset) {
@@ -68,12 +68,12 @@ public final class PreviousRun {
       if (topic.partitions().stream()
           .flatMap(partition -> partition.laggingPeers(self).stream())
           .anyMatch(peer -> !KraftRunStore.hasStopped(local, peer))) {
-        withStraggler.add(topic.id());
+        withLaggingPeer.add(topic.id());
       }
     }
     // A peer has missed nothing in an idle run. The StartGuard deals with metadata from before it.
-    if (!withStraggler.isEmpty() && wasIdle()) {
-      withStraggler.clear();
+    if (!withLaggingPeer.isEmpty() && wasIdle()) {
+      withLaggingPeer.clear();
     }
   }
 
@@ -86,7 +86,7 @@ public final class PreviousRun {
     return !seenByApache
         && !dated.isEmpty()
         && dated.stream()
-            .allMatch(own -> own.run().number() == seenEpoch && own.written() < seenEpoch);
+            .allMatch(own -> own.run().number() == seenEpoch && own.minSafeRun() < seenEpoch);
   }
 
   /**
@@ -114,7 +114,7 @@ public final class PreviousRun {
   public boolean mayDrop(List<byte[]> values) {
     setAhead(settings.isBroker());
     return values.stream()
-        .allMatch(value -> MetadataReplay.isRoutine(value, withStraggler::contains));
+        .allMatch(value -> MetadataReplay.isRoutine(value, withLaggingPeer::contains));
   }
 
   /** The truncation removes the evidence, so a file keeps it until the broker has registered. */

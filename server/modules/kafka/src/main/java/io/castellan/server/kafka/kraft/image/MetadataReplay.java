@@ -112,9 +112,9 @@ public final class MetadataReplay {
   /**
    * Returns whether a record holds nothing of a user's, but only what running nodes work out again.
    *
-   * @param hasStraggler tests a topic id for a replica that an earlier ISR would wrongly let lead
+   * @param hasLaggingPeer tests a topic id for a replica that an earlier ISR would wrongly let lead
    */
-  public static boolean isRoutine(byte[] value, Predicate<Uuid> hasStraggler) {
+  public static boolean isRoutine(byte[] value, Predicate<Uuid> hasLaggingPeer) {
     MetadataRecord record = decode(value);
     return switch (MetadataRecordType.of(record)) {
       case NO_OP,
@@ -129,7 +129,7 @@ public final class MetadataReplay {
       default ->
           record instanceof PartitionChangeRecord change
               && change.replicas() == null
-              && (change.isr() == null || !hasStraggler.test(change.topicId()));
+              && (change.isr() == null || !hasLaggingPeer.test(change.topicId()));
     };
   }
 

@@ -111,14 +111,14 @@ public final class DirectoryState {
   }
 
   /** Records a start or a stop, which uses up the operator's acceptance. */
-  public synchronized void setRun(BrokerRun run, long writtenInRun) {
+  public synchronized void setRun(BrokerRun run, long minSafeRun) {
     if (run.number() < run().number()) {
       file.set("undone-run", run().number());
     }
     file.setSection("run.", run.fields());
     file.setSection(ACCEPTED, Map.of());
     file.set("next-run", null);
-    file.set("written-in-run", writtenInRun);
+    file.set("written-in-run", minSafeRun);
   }
 
   /** Takes the number, or -1, of a run of Apache Kafka or an earlier release. */

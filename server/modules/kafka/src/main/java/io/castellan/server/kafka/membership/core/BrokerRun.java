@@ -18,10 +18,12 @@ public record BrokerRun(long number, Map<String, Entry> directories) {
    *
    * @param number the run's, unless the directory was offline
    * @param digest of its logs at the clean stop, or empty if that is unknown
-   * @param standIn whether it waited for the disk of a single replica, and so took no others
-   * @param awaited whether a replicated partition counted a lost log as in sync
+   * @param waitedForDisk whether it was empty in the place of a disk with an unreplicated
+   *     partition, so that the broker created no such partitions in it
+   * @param lackedInSyncLog whether the broker lacked the log of a replicated partition that counted
+   *     it as in sync
    */
-  public record Entry(long number, String digest, boolean standIn, boolean awaited) {
+  public record Entry(long number, String digest, boolean waitedForDisk, boolean lackedInSyncLog) {
     public Entry(long number) {
       this(number, "", false, false);
     }
@@ -69,8 +71,8 @@ public record BrokerRun(long number, Map<String, Entry> directories) {
         (id, entry) -> {
           fields.put(id + ".number", Long.toString(entry.number));
           fields.put(id + ".digest", entry.digest);
-          fields.put(id + ".stand-in", Boolean.toString(entry.standIn));
-          fields.put(id + ".awaited", Boolean.toString(entry.awaited));
+          fields.put(id + ".stand-in", Boolean.toString(entry.waitedForDisk));
+          fields.put(id + ".awaited", Boolean.toString(entry.lackedInSyncLog));
         });
     return fields;
   }

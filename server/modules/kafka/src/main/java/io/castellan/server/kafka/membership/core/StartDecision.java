@@ -7,7 +7,6 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.membership.core.BrokerRun.Entry;
 import io.castellan.server.kafka.metadata.AssignedReplica;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,54 +16,86 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a broker's log directories with the metadata, and with each other.
+ * Decides whether a broker may start, by comparing its log directories with the metadata and with
+ * each other. It reads and writes nothing.
  *
- * <p>Run numbers only show which side is older. What follows from that depends on the content:
+ * <pre>
+ * Accident                  Predicate          Outcome
+ * ------------------------  -----------------  ---------------------------------------------------
+ * A directory is restored   isRestored         Its replicas must catch up, and its absent logs are
+ * from a backup                                lost. Refuse with LOGS_OLDER if one of these
+ *                                              replicas could be elected first (isElectable).
  *
- * <ul>
- *   <li>An older directory is current if its logs are those of the last clean stop. Otherwise the
- *       broker starts if none of its replicas there can be elected before it has caught up.
- *   <li>Older metadata will do if it has every log's topic and the same retention, and its ISRs are
- *       from the last run that wrote to the logs. Each broker that has recorded the end of that run
- *       then doubts its logs, so the most complete one leads. But a straggler, which has left an
- *       ISR and has not stopped cleanly, would pass for the only intact replica. If there was one,
- *       the ISRs must be from after the run.
- *   <li>A log that may be on a missing disk never stops the broker. Its replica must not lead.
- * </ul>
+ * A disk is not mounted,    mayBeOnMissing     Start. The absent logs are lost.
+ * replaced or removed
+ *
+ * A disk returns after      isSuperseded       Its replicas must catch up. Refuse as for a backup,
+ * another took its place                       unless the directory has no record of any run.
+ *
+ * The metadata is restored  isMetadataOlder    Refuse with METADATA_OLDER if a log has records and
+ * from a backup                                  - the metadata lacks it (isUnknown), or
+ *                                                - its retention differs (hasOtherRetention), or
+ *                                                - it is replicated, and the ISRs are from before
+ *                                                  its last records (hasStaleIsrs).
+ *                                              Otherwise start. Absent replicated logs are lost.
+ *
+ * Anything else                                Start.
+ * </pre>
+ *
+ * <p>A <em>lost</em> log never stops the broker: its replica does not lead until it has copied the
+ * log from a leader, or the operator has accepted the loss. A replica that must <em>catch up</em>
+ * leads only if no other has more. Several accidents can apply at once, and their outcomes add up.
+ *
+ * <p>The evidence is the {@link BrokerRun}, which the metadata and every directory record at each
+ * start and clean stop. Run numbers only show which side is older; the contents show whether that
+ * matters. A directory without a record is never taken for an older one, so copies that lack the
+ * state file, and everything restored together, start.
  *
  * @param stored the last run that the metadata knows
+ * @param directories the online log directories
  */
 public record StartDecision(BrokerRun stored, List<Directory> directories) {
-  /** The home of a replica for which the metadata names no directory. */
-  public static final String ANYWHERE = "anywhere";
+  /** Stands for the directory of a replica for which the metadata names none. */
+  public static final String UNASSIGNED = "unassigned";
 
-  /** The home of a replica that was offline in the last run. */
-  public static final String NOWHERE = "nowhere";
+  /** Stands for the directory of a replica that was offline in the last run (KIP-858's LOST). */
+  public static final String OFFLINE = "offline";
 
   /**
-   * What a directory says of itself. A missing record proves nothing.
+   * What a directory has recorded. A run number is -1 if there is no record.
    *
-   * @param next the highest number that an interrupted start may have given the metadata, or -1
-   * @param undone its number before it went on with older metadata, or -1
-   * @param written the lowest run number whose ISRs are safe for the logs
+   * @param wasUsed false if the directory is new or empty
+   * @param run the last run in which it took part
+   * @param pendingRun the highest number that an interrupted start may have given the metadata
+   * @param abandonedRun its number before the broker went on with older metadata
+   * @param minSafeRun the oldest run whose ISRs are safe for its logs; see {@link
+   *     #minSafeRunAtStop}
    * @param retention a digest of the configs that delete records, or empty if that is unknown
    */
   public record Directory(
       String id,
       boolean wasUsed,
       BrokerRun run,
-      long next,
-      long undone,
-      long written,
+      long pendingRun,
+      long abandonedRun,
+      long minSafeRun,
       String retention) {
+    /** Returns its own entry in its last run. */
     public Entry own() {
       return run.entry(id);
     }
 
-    /** Returns {@link #written} for the clean stop of the run that started on this directory. */
-    public long writtenAtStop(long started, String digest, boolean hasStraggler) {
-      long safe = hasStraggler ? started + 1 : started;
-      return hasLogs(digest) ? Math.min(written, safe) : safe;
+    /**
+     * Returns {@link #minSafeRun} for the clean stop of the run that started on this directory.
+     *
+     * <p>ISRs from within the last run that wrote records are safe: each broker that has recorded
+     * the end of that run doubts its logs, so the most complete one leads. But a peer that has left
+     * an ISR and has not stopped cleanly would pass for the only intact replica. With such a
+     * lagging peer, the ISRs must be from after the run.
+     */
+    public long minSafeRunAtStop(long started, String digest, boolean hasLaggingPeer) {
+      long safe = hasLaggingPeer ? started + 1 : started;
+      return hasLogs(digest) ? Math.min(minSafeRun, safe) : safe;
     }
 
     /** Returns whether its last clean stop left the logs that have this digest. */
@@ -79,149 +110,224 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
   /**
    * A replica that the metadata gives to this broker.
    *
-   * @param home the id of its directory in the metadata, {@link #ANYWHERE} or {@link #NOWHERE}
-   * @param found the id of the directory that has its log, or null
+   * @param assigned the id of its directory in the metadata, {@link #UNASSIGNED} or {@link
+   *     #OFFLINE}
+   * @param found the id of the directory that has its log, or null if the log is absent
    */
-  public record Replica(AssignedReplica state, String home, @Nullable String found) {}
+  public record Replica(AssignedReplica state, String assigned, @Nullable String found) {}
 
   /**
-   * The broker may start if {@code forgotten} and {@code behind} are empty.
+   * The broker may start if {@code metadataOlder} and {@code logsOlder} are empty.
    *
-   * @param forgotten the logs whose records older metadata would hide or delete
-   * @param behind the replicas that could be elected although they may lack records
+   * @param metadataOlder the logs whose records the metadata would hide, delete or truncate
+   * @param logsOlder the replicas that could be elected although they may lack records
    * @param lost the absent logs that must not be replaced by empty leaders
-   * @param outdated the directories that may lack records, even fsynced ones
+   * @param outdated the ids of the directories whose replicas must catch up
    */
   public record Verdict(
-      Set<TopicPartition> forgotten,
-      Set<TopicPartition> behind,
+      Set<TopicPartition> metadataOlder,
+      Set<TopicPartition> logsOlder,
       Set<TopicPartition> lost,
       Set<String> outdated) {}
 
+  /** Returns whether a directory has taken part in a later run than the metadata knows. */
   public boolean isMetadataOlder() {
-    return directories.stream().anyMatch(this::isAhead);
+    return directories.stream().anyMatch(this::hasLaterRun);
   }
 
   /** Returns whether any side is older, so that {@link #decide} needs the contents. */
   public boolean isOutOfStep() {
-    return isMetadataOlder() || directories.stream().anyMatch(this::isOlder);
+    return isMetadataOlder() || directories.stream().anyMatch(this::hasEarlierRun);
   }
 
-  /** Returns the directories of the last run that are not here. */
-  public List<Entry> gone() {
-    return stored.directories().keySet().stream().filter(this::isGone).map(stored::entry).toList();
+  /** Returns the directories of the last run that are not here. An emptied one has a new id. */
+  public List<Entry> missing() {
+    return stored.directories().keySet().stream()
+        .filter(this::isMissing)
+        .map(stored::entry)
+        .toList();
   }
 
   /** Takes the contents by directory id, and the digest of the metadata's retention configs. */
   public Verdict decide(
       Map<TopicPartition, Replica> replicas, Map<String, Content> contents, String retention) {
-    Verdict verdict =
-        new Verdict(new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
-    List<Entry> gone = gone();
-    Set<String> older = new HashSet<>();
-    Map<String, Directory> returned = new HashMap<>();
+    var verdict = new Verdict(new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>());
+    Disks disks = new Disks(missing(), new HashSet<>(), new HashSet<>());
     for (Directory directory : directories) {
-      if (isOlder(directory)
-          && !newest(directory)
-              .digest()
-              .equals(requireNonNull(contents.get(directory.id)).digest)) {
-        older.add(directory.id);
-      } else if (directory.wasUsed && !stored.directories().containsKey(directory.id)) {
-        returned.put(directory.id, directory);
+      if (isRestored(directory, contents)) {
+        disks.restored.add(directory.id);
+        verdict.outdated.add(directory.id);
+      } else if (hasReturned(directory)) {
+        disks.returned.add(directory.id);
       }
-      if (isAhead(directory)) {
-        verdict.forgotten.addAll(
-            forgotten(directory, requireNonNull(contents.get(directory.id)), replicas, retention));
+      if (hasLaterRun(directory)) {
+        verdict.metadataOlder.addAll(endangeredLogs(directory, contents, replicas, retention));
       }
     }
-    verdict.outdated.addAll(older);
+
+    boolean isMetadataOlder = isMetadataOlder();
     replicas.forEach(
         (partition, replica) -> {
-          String home = homeOf(replica, gone);
-          boolean mayBeGone =
-              switch (home) {
-                case ANYWHERE -> !gone.isEmpty();
-                // If the disks are back and it is not on them, it never had a log.
-                case NOWHERE -> replica.found == null && gone.size() > returned.size();
-                default -> isGone(home);
-              };
-          boolean isOutdated = older.contains(replica.found);
-          if (replica.found == null) {
-            isOutdated =
-                home.equals(ANYWHERE) ? !older.isEmpty() && !mayBeGone : older.contains(home);
+          String found = replica.found;
+          boolean mayLackRecords;
+          if (found == null) {
+            mayLackRecords = isAbsentFromBackup(replica, disks);
             // Older metadata may not know that the replica has moved to another broker.
-            if (mayBeGone
-                || isOutdated
-                || (replica.state.replicaCount() > 1 && isMetadataOlder())) {
+            boolean mayHaveMoved = isMetadataOlder && isReplicated(replica);
+            if (mayBeOnMissing(replica, disks) || mayLackRecords || mayHaveMoved) {
               verdict.lost.add(partition);
             }
-          } else if (mayBeGone && returned.containsKey(replica.found)) {
-            // Another directory took its place, unless this is a copy of that one without a record.
-            verdict.outdated.add(replica.found);
-            isOutdated = returned.get(replica.found).own().number() >= 0;
+          } else if (isSuperseded(replica, disks)) {
+            verdict.outdated.add(found);
+            // Without a record, it may be a complete copy of the directory that is missing.
+            mayLackRecords = hasRecord(found);
+          } else {
+            mayLackRecords = disks.restored.contains(found);
           }
-          // A peer that is down may be a backup too.
-          if (isOutdated && replica.state.isInSync() && !replica.state.hasRunningPeer()) {
-            verdict.behind.add(partition);
+          if (mayLackRecords && isElectable(replica)) {
+            verdict.logsOlder.add(partition);
           }
         });
     return verdict;
   }
 
-  private Set<TopicPartition> forgotten(
-      Directory directory,
-      Content content,
-      Map<TopicPartition, Replica> replicas,
-      String retention) {
-    // The digest shows what Apache Kafka has written since the clean stop.
-    String digest = directory.own().digest();
-    boolean wasWritten =
-        directory.written > stored.number() || !(digest.isEmpty() || digest.equals(content.digest));
-    Set<TopicPartition> found = new HashSet<>();
-    content.logs.forEach(
-        (partition, topicId) -> {
-          Replica replica = replicas.get(partition);
-          if (replica == null
-              || !(topicId.isZero() || topicId.equals(replica.state.topicId()))
-              || !retention.equals(directory.retention)
-              || (wasWritten && replica.state.replicaCount() > 1)) {
-            found.add(partition);
-          }
-        });
-    return found;
+  /**
+   * The directories that are not as the last run left them. Those that are here go by their ids.
+   */
+  private record Disks(List<Entry> missing, Set<String> restored, Set<String> returned) {}
+
+  // A directory is restored from a backup.
+
+  /** An older copy that has the logs of the last clean stop is as good as the current one. */
+  private boolean isRestored(Directory directory, Map<String, Content> contents) {
+    return hasEarlierRun(directory)
+        && !latestEntry(directory).digest().equals(contentOf(directory, contents).digest);
   }
 
-  /** ZooKeeper names no directories, but the last run has noted whether it waited for logs. */
-  private static String homeOf(Replica replica, List<Entry> gone) {
-    boolean wasOffline =
-        replica.state.replicaCount() == 1
-            ? !gone.isEmpty() && gone.stream().allMatch(Entry::standIn)
-            : replica.found != null
-                && !replica.state.isLeader()
-                && gone.stream().anyMatch(Entry::awaited);
-    return wasOffline ? NOWHERE : replica.home;
-  }
-
-  private boolean isGone(String id) {
-    return directories.stream().noneMatch(directory -> directory.id.equals(id));
-  }
-
-  private boolean isAhead(Directory directory) {
-    long known = stored.entry(directory.id).number();
-    return stored.number() >= 0 && directory.own().number() > (known < 0 ? stored.number() : known);
-  }
-
-  private boolean isOlder(Directory directory) {
+  private boolean hasEarlierRun(Directory directory) {
     long own = directory.own().number();
-    long known = newest(directory).number();
-    return own >= 0 && known > Math.max(own, directory.next) && known != directory.undone;
+    long latest = latestEntry(directory).number();
+    return own >= 0
+        && latest > Math.max(own, directory.pendingRun)
+        && latest != directory.abandonedRun;
   }
 
-  /** Returns the latest record of a directory. That of a stop follows that of its start. */
-  private Entry newest(Directory directory) {
+  /**
+   * Returns the latest that the metadata or any directory knows of a directory. The entry of a
+   * stop, which has a digest, follows that of its start.
+   */
+  private Entry latestEntry(Directory directory) {
     return Stream.concat(Stream.of(stored), directories.stream().map(Directory::run))
         .map(run -> run.entry(directory.id))
         .max(Comparator.comparingLong(Entry::number).thenComparing(Entry::digest))
         .orElseThrow();
+  }
+
+  /** Returns whether an absent log may have been created after a backup was taken. */
+  private boolean isAbsentFromBackup(Replica replica, Disks disks) {
+    String directory = expectedDirectory(replica, disks);
+    return directory.equals(UNASSIGNED)
+        ? !disks.restored.isEmpty() && disks.missing.isEmpty()
+        : disks.restored.contains(directory);
+  }
+
+  /** An in-sync peer that runs would lead instead. One that is down may be a backup too. */
+  private static boolean isElectable(Replica replica) {
+    return replica.state.isInSync() && !replica.state.hasRunningPeer();
+  }
+
+  // A disk is missing, or has returned.
+
+  /** Returns whether the replica's current log may be on a disk that is not here. */
+  private boolean mayBeOnMissing(Replica replica, Disks disks) {
+    String directory = expectedDirectory(replica, disks);
+    return switch (directory) {
+      case UNASSIGNED -> !disks.missing.isEmpty();
+      // If the disks are back and it is not on them, it never had a log.
+      case OFFLINE -> replica.found == null && disks.missing.size() > disks.returned.size();
+      default -> isMissing(directory);
+    };
+  }
+
+  /** Returns whether the replica may have continued on another disk while this one was away. */
+  private boolean isSuperseded(Replica replica, Disks disks) {
+    return disks.returned.contains(replica.found) && mayBeOnMissing(replica, disks);
+  }
+
+  private boolean hasReturned(Directory directory) {
+    return directory.wasUsed && !stored.directories().containsKey(directory.id);
+  }
+
+  private boolean isMissing(String id) {
+    return directories.stream().noneMatch(directory -> directory.id.equals(id));
+  }
+
+  private boolean hasRecord(String id) {
+    return directories.stream().anyMatch(each -> each.id.equals(id) && each.own().number() >= 0);
+  }
+
+  /**
+   * Returns where the replica was in the last run. ZooKeeper names no directories, but that run has
+   * noted whether it kept replicas offline, so that nothing was written to them.
+   */
+  private static String expectedDirectory(Replica replica, Disks disks) {
+    boolean wasOffline =
+        isReplicated(replica)
+            ? replica.found != null
+                && !replica.state.isLeader()
+                && disks.missing.stream().anyMatch(Entry::lackedInSyncLog)
+            : !disks.missing.isEmpty() && disks.missing.stream().allMatch(Entry::waitedForDisk);
+    return wasOffline ? OFFLINE : replica.assigned;
+  }
+
+  // The metadata is restored from a backup.
+
+  private boolean hasLaterRun(Directory directory) {
+    long known = stored.entry(directory.id).number();
+    return stored.number() >= 0 && directory.own().number() > (known < 0 ? stored.number() : known);
+  }
+
+  private List<TopicPartition> endangeredLogs(
+      Directory directory,
+      Map<String, Content> contents,
+      Map<TopicPartition, Replica> replicas,
+      String retention) {
+    Content content = contentOf(directory, contents);
+    return content.logs.entrySet().stream()
+        .filter(
+            log -> {
+              Replica replica = replicas.get(log.getKey());
+              return isUnknown(log.getValue(), replica)
+                  || hasOtherRetention(directory, retention)
+                  || (isReplicated(requireNonNull(replica)) && hasStaleIsrs(directory, content));
+            })
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /** Returns whether the metadata lacks a log's replica, or has another topic of that name. */
+  private static boolean isUnknown(Uuid topicId, @Nullable Replica replica) {
+    return replica == null || !(topicId.isZero() || topicId.equals(replica.state.topicId()));
+  }
+
+  /** The digest covers all topics, so any difference counts, and so does an unknown digest. */
+  private static boolean hasOtherRetention(Directory directory, String retention) {
+    return !retention.equals(directory.retention);
+  }
+
+  /** Returns whether the ISRs could elect a replica that lacks some of a directory's records. */
+  private boolean hasStaleIsrs(Directory directory, Content content) {
+    // Apache Kafka records no run, but the digest shows what it has written since the clean stop.
+    String atStop = directory.own().digest();
+    boolean hasChanged = !atStop.isEmpty() && !atStop.equals(content.digest);
+    return directory.minSafeRun > stored.number() || hasChanged;
+  }
+
+  private static boolean isReplicated(Replica replica) {
+    return replica.state.replicaCount() > 1;
+  }
+
+  private static Content contentOf(Directory directory, Map<String, Content> contents) {
+    return requireNonNull(contents.get(directory.id));
   }
 }

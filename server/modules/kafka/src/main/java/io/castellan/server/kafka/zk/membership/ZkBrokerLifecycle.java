@@ -31,6 +31,7 @@ import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.BrokerResources;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.RunRecorder;
 import io.castellan.server.kafka.membership.StartGuard;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -113,7 +114,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private final CompletableFuture<Void> metadataReceived = new CompletableFuture<>();
   private @Nullable LogDirectories directories;
-  private @Nullable StartGuard guard;
+  private @Nullable RunRecorder recorder;
   private Set<TopicPartition> olderThanTopic = Set.of();
   private @Nullable Membership membership;
   private long sessionId;
@@ -246,21 +247,22 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
 
   @Override
   public void checkDirectories() throws Exception {
-    guard = new StartGuard(requireNonNull(directories), runs(), store, metadataCache.brokerId());
-    guard.check(membershipConfig.config().settings());
+    recorder = new RunRecorder(requireNonNull(directories), runs(), metadataCache.brokerId());
+    var guard = new StartGuard(directories, runs(), store, metadataCache.brokerId());
+    recorder.setReplicas(guard.check(membershipConfig.config().settings()));
     olderThanTopic = LogsWithoutId.olderThanTopic(directories, znodes, lane);
   }
 
   @Override
   public void recordStart() throws Exception {
-    requireNonNull(guard).recordStart();
+    requireNonNull(recorder).recordStart();
     metadataCache.addImageListener((before, after) -> changes.refresh());
   }
 
   @Override
   public void recordStop() throws Exception {
     if (isConnected()) {
-      requireNonNull(guard).recordStop(metadataCache.image());
+      requireNonNull(recorder).recordStop(metadataCache.image());
     }
   }
 
@@ -594,7 +596,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
    * Older metadata would apply older retention, and delete the offsets of the topics that it lacks.
    */
   private void rejoin(Membership membership, int expiration) {
-    if (guard == null) {
+    if (recorder == null) {
       startSession(membership);
       return;
     }
@@ -602,7 +604,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
     runs()
         .isCurrent(
             metadataCache.currentImage().clusterId(),
-            guard.started(),
+            recorder.started(),
             hasThisRun ->
                 changes.areStored(
                     hasChanges -> {

@@ -48,7 +48,7 @@ record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements R
   }
 
   @Override
-  public Map<TopicPartition, String> homes() {
+  public Map<TopicPartition, String> assignedDirectories() {
     return Map.of();
   }
 
@@ -137,7 +137,10 @@ record ZkRunStore(RetryingZkClient znodes, Lane lane, int brokerId) implements R
     }
   }
 
-  /** Release 0.4 wrote {@code id count present standIn awaited digest;} for each directory. */
+  /**
+   * Release 0.4 wrote {@code id count present waitedForDisk lackedInSyncLog digest;} for each
+   * directory.
+   */
   private static BrokerRun parseLegacy(String text) {
     Map<String, BrokerRun.Entry> present = new HashMap<>();
     long highest = -1;

@@ -118,7 +118,7 @@ class StartDecisionSimulationTest {
         time.written.put(
             disk,
             time.clean
-                ? before.writtenAtStop(2L * run, time.content(disk).digest(), time.straggler)
+                ? before.minSafeRunAtStop(2L * run, time.content(disk).digest(), time.straggler)
                 : 2L * run);
       }
       times.add(time);
@@ -165,14 +165,14 @@ class StartDecisionSimulationTest {
       boolean exists = disks.containsKey(disk) && i < disks.get(disk).lengths.size();
       replicas.put(
           partition(i),
-          new Replica(state, kraft ? disk : StartDecision.ANYWHERE, exists ? disk : null));
+          new Replica(state, kraft ? disk : StartDecision.UNASSIGNED, exists ? disk : null));
     }
 
     boolean withinRun = kraft || random.nextBoolean();
     BrokerRun stored = metadata.run(kraft, !withinRun);
     Verdict verdict =
         new StartDecision(stored, directories).decide(replicas, contents, "" + metadata.retention);
-    boolean starts = verdict.forgotten().isEmpty() && verdict.behind().isEmpty();
+    boolean starts = verdict.metadataOlder().isEmpty() && verdict.logsOlder().isEmpty();
     String context = "seed " + seed + ": " + verdict;
     var numbers =
         Stream.concat(Stream.of(metadata), disks.values().stream())
