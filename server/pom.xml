@@ -25,6 +25,11 @@
     </dependency>
     <dependency>
       <groupId>io.castellan</groupId>
+      <artifactId>castellan-clients</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
       <artifactId>castellan-zookeeper</artifactId>
       <version>${project.version}</version>
     </dependency>
@@ -77,6 +82,13 @@
     <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-common</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
+      <artifactId>castellan-clients</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

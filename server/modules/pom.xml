@@ -16,6 +16,7 @@
 
   <modules>
     <module>common</module>
+    <module>clients</module>
     <module>zookeeper</module>
     <module>kafka</module>
     <module>amqp</module>

@@ -20,6 +20,11 @@
     </dependency>
     <dependency>
       <groupId>io.castellan</groupId>
+      <artifactId>castellan-clients</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
       <artifactId>castellan-amqp-protocol</artifactId>
       <version>${project.version}</version>
     </dependency>

@@ -19,6 +19,11 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>io.castellan</groupId>
+      <artifactId>castellan-clients</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>
     </dependency>
@@ -29,6 +34,13 @@
     <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-common</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
+      <artifactId>castellan-clients</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
