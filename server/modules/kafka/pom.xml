@@ -24,14 +24,6 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>s3</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>software.amazon.awssdk</groupId>
-      <artifactId>apache5-client</artifactId>
-    </dependency>
-    <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-common</artifactId>
       <version>${project.version}</version>

@@ -368,7 +368,7 @@ class ArchitectureTest {
         new Rule(
             "AWS's SDK loads only with the S3 store or an IAM login",
             noClasses()
-                .that(not(in("server.aws", "server.kafka.tier.s3")))
+                .that(not(in("server.aws", "server.objectstore.s3")))
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("software.amazon.."),

@@ -22,8 +22,6 @@ import io.castellan.server.copy.store.StoreOptions;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.objectstore.ObjectStore;
-import io.castellan.server.objectstore.StoreConfig;
 import io.castellan.server.ops.schemas.RegistrySnapshot;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -31,7 +29,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +50,7 @@ public final class BackupTool implements CopyContext.Action {
       description = "An existing directory or bucket (required)")
   @Nullable String to;
 
-  @Mixin StoreOptions store;
+  @Mixin StoreOptions store = new StoreOptions();
   @Mixin ServerOptions servers = new ServerOptions();
   @Mixin TopicChoice topics = new TopicChoice();
   @Mixin CopyRate rate = new CopyRate();
@@ -85,17 +82,15 @@ public final class BackupTool implements CopyContext.Action {
       description = "Back up the ACLs, quotas and users of a cluster that shows no topic")
   boolean allowsEmpty;
 
-  private BackupTool(StoreOptions store) {
-    this.store = store;
-  }
+  private BackupTool() {}
 
-  /** Returns the command with its subcommands, given what opens a store on S3. */
-  public static CommandLine command(Function<StoreConfig, ObjectStore> s3) {
-    return new CommandLine(new BackupTool(new StoreOptions(s3)))
-        .addSubcommand("list", new BackupInspector(new LocationOptions(s3), false))
-        .addSubcommand("verify", new BackupInspector(new LocationOptions(s3), true))
-        .addSubcommand("status", new BackupStatusTool(new LocationOptions(s3)))
-        .addSubcommand("prune", new PruneTool(new LocationOptions(s3)));
+  /** Returns the command with its subcommands. */
+  public static CommandLine command() {
+    return new CommandLine(new BackupTool())
+        .addSubcommand("list", new BackupInspector(new LocationOptions(), false))
+        .addSubcommand("verify", new BackupInspector(new LocationOptions(), true))
+        .addSubcommand("status", new BackupStatusTool(new LocationOptions()))
+        .addSubcommand("prune", new PruneTool(new LocationOptions()));
   }
 
   @Override

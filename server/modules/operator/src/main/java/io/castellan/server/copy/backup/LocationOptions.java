@@ -4,9 +4,6 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.copy.store.StoreOptions;
-import io.castellan.server.objectstore.ObjectStore;
-import io.castellan.server.objectstore.StoreConfig;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Mixin;
@@ -23,11 +20,7 @@ final class LocationOptions {
       description = "Where the backups are")
   String location = "";
 
-  @Mixin StoreOptions store;
-
-  LocationOptions(Function<StoreConfig, ObjectStore> s3) {
-    store = new StoreOptions(s3);
-  }
+  @Mixin StoreOptions store = new StoreOptions();
 
   BackupStore open(CopyContext context) {
     return store.open(location, context);

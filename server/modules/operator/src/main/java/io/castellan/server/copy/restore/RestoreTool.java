@@ -13,14 +13,11 @@ import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.store.BackupExtras;
 import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.copy.store.StoreOptions;
-import io.castellan.server.objectstore.ObjectStore;
-import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -44,7 +41,7 @@ public final class RestoreTool implements CopyContext.Action {
       description = "Where the backups are")
   String from = "";
 
-  @Mixin StoreOptions store;
+  @Mixin StoreOptions store = new StoreOptions();
   @Mixin ServerOptions servers = new ServerOptions();
 
   @Option(
@@ -77,11 +74,6 @@ public final class RestoreTool implements CopyContext.Action {
   @Mixin Acceptance acceptance = new Acceptance();
   @Mixin CopyRate rate = new CopyRate();
   @Mixin TargetOptions target = new TargetOptions();
-
-  /** Takes what opens a store on S3. */
-  public RestoreTool(Function<StoreConfig, ObjectStore> s3) {
-    store = new StoreOptions(s3);
-  }
 
   @Override
   public boolean run(CopyContext context) throws IOException, InterruptedException {

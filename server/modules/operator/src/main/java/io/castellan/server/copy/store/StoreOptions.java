@@ -6,11 +6,12 @@ import io.castellan.server.copy.CopyContext;
 import io.castellan.server.objectstore.DirectoryStore;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.StoreConfig;
+import io.castellan.server.objectstore.s3.S3Config;
+import io.castellan.server.objectstore.s3.S3Store;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -36,12 +37,6 @@ public final class StoreOptions {
           "The RSA private key, in PEM, with which everything in the location is encrypted")
   @Nullable Path keyFile;
 
-  private final Function<StoreConfig, ObjectStore> s3;
-
-  public StoreOptions(Function<StoreConfig, ObjectStore> s3) {
-    this.s3 = s3;
-  }
-
   public BackupStore open(String location, CopyContext context) {
     BackupCodec codec = keyFile == null ? BackupCodec.PLAIN : BackupCodec.encrypting(keyFile);
     Matcher url = S3.matcher(location);
@@ -63,7 +58,7 @@ public final class StoreOptions {
     }
     keys.put("storage.s3.bucket.name", url.group(1));
     StoreConfig settings = new StoreConfig(keys);
-    ObjectStore store = context.resources().add(s3.apply(settings));
+    ObjectStore store = context.resources().add(new S3Store(S3Config.forCommand(settings)));
     // A misspelled endpoint would send the backup to AWS.
     for (String key : settings.unused()) {
       if (key.matches("storage\\.(s3|aws)\\..*")) {

@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.tier.backend;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kafka.tier.s3.S3Config;
-import io.castellan.server.kafka.tier.s3.S3Store;
 import io.castellan.server.objectstore.DirectoryStore;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.StoreConfig;
+import io.castellan.server.objectstore.s3.S3Config;
+import io.castellan.server.objectstore.s3.S3Store;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -1,13 +1,13 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
-import static io.castellan.server.kafka.tier.s3.S3Fixture.assertFails;
-import static io.castellan.server.kafka.tier.s3.ScriptedServer.response;
+import static io.castellan.server.objectstore.s3.S3Fixture.assertFails;
+import static io.castellan.server.objectstore.s3.ScriptedServer.response;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.server.kafka.tier.s3.ScriptedServer.Seen;
+import io.castellan.server.objectstore.s3.ScriptedServer.Seen;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

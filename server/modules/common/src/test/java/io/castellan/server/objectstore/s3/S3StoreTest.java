@@ -1,13 +1,13 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
-import static io.castellan.server.kafka.tier.s3.S3Fixture.assertFails;
-import static io.castellan.server.kafka.tier.s3.ScriptedServer.CLOSE;
-import static io.castellan.server.kafka.tier.s3.ScriptedServer.CONTINUE;
-import static io.castellan.server.kafka.tier.s3.ScriptedServer.EARLY;
-import static io.castellan.server.kafka.tier.s3.ScriptedServer.error;
-import static io.castellan.server.kafka.tier.s3.ScriptedServer.head;
-import static io.castellan.server.kafka.tier.s3.ScriptedServer.response;
 import static io.castellan.server.objectstore.UploadThrottle.NONE;
+import static io.castellan.server.objectstore.s3.S3Fixture.assertFails;
+import static io.castellan.server.objectstore.s3.ScriptedServer.CLOSE;
+import static io.castellan.server.objectstore.s3.ScriptedServer.CONTINUE;
+import static io.castellan.server.objectstore.s3.ScriptedServer.EARLY;
+import static io.castellan.server.objectstore.s3.ScriptedServer.error;
+import static io.castellan.server.objectstore.s3.ScriptedServer.head;
+import static io.castellan.server.objectstore.s3.ScriptedServer.response;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,7 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.kafka.tier.s3.ScriptedServer.Seen;
+import io.castellan.server.objectstore.s3.ScriptedServer.Seen;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import java.io.EOFException;
 import java.io.IOException;

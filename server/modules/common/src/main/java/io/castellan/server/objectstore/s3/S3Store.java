@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
 import static java.util.Objects.requireNonNullElse;
 
@@ -26,7 +26,10 @@ import software.amazon.awssdk.services.s3.model.ObjectIdentifier;
 
 /** The objects of a bucket. The deadline applies to each request with its retries. */
 public final class S3Store implements ObjectStore {
-  private static final Logger log = LoggerFactory.getLogger(S3Store.class);
+  /** Logging files name these loggers under tiered storage, and so do Apache Kafka's aliases. */
+  static final String LOGGERS = "io.castellan.server.kafka.tier.s3.";
+
+  private static final Logger log = LoggerFactory.getLogger(LOGGERS + "S3Store");
   private static final int MAX_DELETE_KEYS = 1_000;
 
   private final S3Config config;

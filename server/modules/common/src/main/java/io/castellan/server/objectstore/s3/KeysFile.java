@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -21,7 +21,7 @@ import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
  * Thread-safe.
  */
 final class KeysFile implements AwsCredentialsProvider {
-  private static final Logger log = LoggerFactory.getLogger(KeysFile.class);
+  private static final Logger log = LoggerFactory.getLogger(S3Store.LOGGERS + "KeysFile");
   private static final int MAX_BYTES = 1 << 20;
   private static final long REFRESH_MS = 10_000;
 

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
 import static java.util.Objects.requireNonNull;
 
@@ -31,7 +31,7 @@ import software.amazon.awssdk.utils.Md5Utils;
  * back.
  */
 final class VerifiedUpload {
-  private static final Logger log = LoggerFactory.getLogger(VerifiedUpload.class);
+  private static final Logger log = LoggerFactory.getLogger(S3Store.LOGGERS + "VerifiedUpload");
   private static final int MAX_PARTS = 10_000;
   private static final int TAIL_BYTES = 4096;
   private static final String TYPE = "application/octet-stream";

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
 import static io.castellan.server.aws.AwsEnvironment.isolated;
 

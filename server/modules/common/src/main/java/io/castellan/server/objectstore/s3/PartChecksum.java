@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
 /** The checksum with which a store verifies the parts of a multipart upload. */
 enum PartChecksum {

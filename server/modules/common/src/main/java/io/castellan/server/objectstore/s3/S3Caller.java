@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /** Runs calls of the SDK, and repeats them within their deadline. Thread-safe. */
 final class S3Caller implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(S3Caller.class);
+  private static final Logger log = LoggerFactory.getLogger(S3Store.LOGGERS + "S3Caller");
   private static final int MAX_ATTEMPTS = 6;
   private static final String CLOSED = "the store is closed";
 

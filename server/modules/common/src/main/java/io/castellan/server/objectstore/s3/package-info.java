@@ -11,6 +11,6 @@
  * {@code Content-MD5}, except the parts for a store that has proved to verify a CRC32.
  */
 @NullMarked
-package io.castellan.server.kafka.tier.s3;
+package io.castellan.server.objectstore.s3;
 
 import org.jspecify.annotations.NullMarked;
