@@ -109,7 +109,7 @@ run_installer() {
   drop_server_options
   "$JAVA" -XX:TieredStopAtLevel=1 -Dcastellan.log.level=OFF -Dcastellan.log.burst=0 ${options[@]+"${options[@]}"} \
     ${maven_options[@]+"${maven_options[@]}"} -cp "$castellan_jar:$castellan_resolver_lib/*" \
-    io.castellan.server.clienttools.ClientToolsMain "$@" >&2 </dev/null &
+    io.castellan.server.tool.clienttools.ClientToolsMain "$@" >&2 </dev/null &
   # The installer runs in the background, so that a signal sent only to this shell can be forwarded at once.
   pid=$!
   trap 'kill $pid 2>/dev/null; wait $pid; exit 129' HUP

@@ -3,8 +3,8 @@ package io.castellan.server;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.commandtree.CommandRun;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.tool.commandtree.CommandRun;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

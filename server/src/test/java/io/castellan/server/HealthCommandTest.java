@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.commandtree.CommandRun;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.tool.commandtree.CommandRun;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.net.InetAddress;

@@ -3,7 +3,7 @@ package io.castellan.server;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.storagetool.StorageTool;
+import io.castellan.server.tool.storagetool.StorageTool;
 import io.castellan.testing.EveryBroker;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;

@@ -9,11 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.inspect.InspectCommand;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.dir.DirectoryState;
 import io.castellan.server.storage.DirectoryReport;
 import io.castellan.server.storage.StateFile;
+import io.castellan.server.tool.inspect.InspectCommand;
 import io.castellan.testing.Await;
 import io.castellan.testing.RealTimers;
 import java.io.IOException;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.commandtree.CommandRun;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.tool.commandtree.CommandRun;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.nio.file.Files;

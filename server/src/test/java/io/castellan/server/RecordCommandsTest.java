@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandRun;
-import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.main.KafkaTools;
 import io.castellan.server.ops.ApiJson;
+import io.castellan.server.tool.commandtree.CommandRun;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;

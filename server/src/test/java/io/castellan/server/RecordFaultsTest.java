@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.kafkaclient.KeyPartitioner;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.Seeds;

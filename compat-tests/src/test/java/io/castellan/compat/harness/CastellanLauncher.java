@@ -3,7 +3,7 @@ package io.castellan.compat.harness;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

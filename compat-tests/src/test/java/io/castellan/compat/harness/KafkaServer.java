@@ -1,6 +1,6 @@
 package io.castellan.compat.harness;
 
-import io.castellan.server.storagetool.StorageTool;
+import io.castellan.server.tool.storagetool.StorageTool;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -67,7 +67,8 @@ public enum ReleasedCastellanBuild {
 
   /** The sources that need Maven Resolver, ASM or Testcontainers, which this module lacks. */
   private static final Pattern NOT_COMPILED =
-      Pattern.compile(".*/(server/clienttools/.*|testkit/build/.*|CastellanContainer\\.java)");
+      Pattern.compile(
+          ".*/(server/(tool/)?clienttools/.*|testkit/build/.*|CastellanContainer\\.java)");
 
   /** Releases up to 0.4 log this if a host name lookup outlasts their shutdown. */
   private static final String LATE_LOOKUP_ERROR = "Failed to submit a listener notification task";

@@ -16,7 +16,7 @@ import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.TestServer;
 import io.castellan.compat.harness.ZooKeeperOnly;
-import io.castellan.server.storagetool.StorageTool;
+import io.castellan.server.tool.storagetool.StorageTool;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.FullMatrix;

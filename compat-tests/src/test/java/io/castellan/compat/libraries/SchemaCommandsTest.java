@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.TestServer;
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.FreePorts;
 import io.castellan.testing.ThirdParty;
 import java.io.ByteArrayInputStream;

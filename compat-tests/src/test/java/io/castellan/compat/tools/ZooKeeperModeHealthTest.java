@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.FullMatrix;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

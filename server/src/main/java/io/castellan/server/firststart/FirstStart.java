@@ -19,7 +19,7 @@ import io.castellan.server.kafka.raft.SnapshotReader;
 import io.castellan.server.kafka.raft.core.Voter;
 import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.storagetool.StorageFormatter;
+import io.castellan.server.tool.storagetool.StorageFormatter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

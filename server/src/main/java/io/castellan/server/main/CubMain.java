@@ -2,8 +2,8 @@ package io.castellan.server.main;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.castellan.server.cub.CubTool;
 import io.castellan.server.logging.LogMessageEscaper;
+import io.castellan.server.tool.cub.CubTool;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;

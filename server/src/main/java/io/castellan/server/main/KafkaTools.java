@@ -2,12 +2,12 @@ package io.castellan.server.main;
 
 import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.OriginTrackedProperties;
 import io.castellan.server.config.env.ServerConfigFromEnvVars;
 import io.castellan.server.logging.LogMessageEscaper;
-import io.castellan.server.storagetool.StorageTool;
+import io.castellan.server.tool.commandtree.CommandTree;
+import io.castellan.server.tool.storagetool.StorageTool;
 import io.netty.util.internal.logging.InternalLoggerFactory;
 import io.netty.util.internal.logging.Slf4JLoggerFactory;
 import java.io.BufferedOutputStream;

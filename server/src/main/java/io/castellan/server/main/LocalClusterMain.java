@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.localcluster.LocalLayout;
-import io.castellan.server.localcluster.LocalSupervisor;
+import io.castellan.server.tool.localcluster.LocalLayout;
+import io.castellan.server.tool.localcluster.LocalSupervisor;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;

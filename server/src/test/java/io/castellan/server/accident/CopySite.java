@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

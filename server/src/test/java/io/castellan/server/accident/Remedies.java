@@ -2,7 +2,7 @@ package io.castellan.server.accident;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.inspect.InspectCommand;
+import io.castellan.server.tool.inspect.InspectCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

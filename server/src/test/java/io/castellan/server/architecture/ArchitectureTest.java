@@ -338,7 +338,7 @@ class ArchitectureTest {
         new Rule(
             "Maven Resolver and its Apache dependencies are not on the server's class path",
             noClasses()
-                .that(not(in("server.clienttools")))
+                .that(not(in("server.tool.clienttools")))
                 .should()
                 .dependOnClassesThat(
                     resideInAnyPackage(
@@ -355,7 +355,7 @@ class ArchitectureTest {
                                     "org.apache.hc..",
                                     "org.apache.log4j..",
                                     "org.apache.logging..")))
-                        .or(in("server.clienttools"))),
+                        .or(in("server.tool.clienttools"))),
             "server.net",
             "org.eclipse.aether.RepositorySystem resolver;"),
         onlyUsedIn(

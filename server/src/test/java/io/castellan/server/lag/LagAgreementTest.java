@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.Await;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.auth.oauth.TestIdentityProvider;
 import io.castellan.server.cli.Terminal;
-import io.castellan.server.commandtree.CommandTree;
 import io.castellan.server.config.CruiseControlSettings;
 import io.castellan.server.kafka.handler.security.SaslAuthenticateHandler;
 import io.castellan.server.logging.LoggerCapture;
+import io.castellan.server.tool.commandtree.CommandTree;
 import io.castellan.testing.Await;
 import io.castellan.testing.RealTimers;
 import java.io.ByteArrayOutputStream;

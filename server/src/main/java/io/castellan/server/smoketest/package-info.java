@@ -1,8 +1,0 @@
-/**
- * {@code castellan smoke-test}: a message's round trip on each protocol. It is in this module
- * because it needs both the operator's clients and AMQP's.
- */
-@NullMarked
-package io.castellan.server.smoketest;
-
-import org.jspecify.annotations.NullMarked;
