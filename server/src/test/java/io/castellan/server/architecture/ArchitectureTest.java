@@ -273,6 +273,7 @@ class ArchitectureTest {
                         "server.cli",
                         "server.config",
                         "server.derived",
+                        "server.failure",
                         "server.fault",
                         "server.health",
                         "server.heap",

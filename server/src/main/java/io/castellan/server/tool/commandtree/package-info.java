@@ -1,4 +1,8 @@
-/** The tree of the {@code castellan} commands. */
+/**
+ * The tree of the {@code castellan} commands.
+ *
+ * <p>It loads only the chosen command, and generates the completion.
+ */
 @NullMarked
 package io.castellan.server.tool.commandtree;
 

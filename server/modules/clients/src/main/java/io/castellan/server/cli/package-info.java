@@ -4,6 +4,8 @@
  *
  * <p>{@code run} and {@code check} do not use picocli, because loading it would delay every start
  * of a server. Apache's tools and scripts keep their own syntax.
+ *
+ * <p>{@code ClusterArguments} chooses a command's cluster.
  */
 @NullMarked
 package io.castellan.server.cli;

@@ -5,6 +5,8 @@
  * operator has, which only the program knows: under {@code rabbitmq-server}, nothing configures or
  * reaches the broker and the ZooKeeper server. So the program chooses the wording, as it would a
  * locale.
+ *
+ * <p>{@code rabbitmq-server} installs {@code RabbitWording}.
  */
 @NullMarked
 package io.castellan.server.fault;

@@ -6,6 +6,8 @@
  * can therefore run alone against an Apache cluster, and the brokers apply their own ACLs to
  * everything that a user does. Each subpackage other than {@code common}, {@code client} and {@code
  * web} is one section of the console.
+ *
+ * <p>The templates are in {@code src/main/jte}.
  */
 @NullMarked
 package io.castellan.server.console;

@@ -6,6 +6,9 @@
  * configs say whose they are. A run that resumes plans the rest again. A topic or a group would be
  * a tidier place for that state, but cannot be written while the disk to be relieved is full or its
  * leader is dead, and would need further ACLs.
+ *
+ * <p>That state is versioned ({@code BalanceKeys}), and a {@code MoveRecord} is written before the
+ * change that it describes.
  */
 @NullMarked
 package io.castellan.server.balance;

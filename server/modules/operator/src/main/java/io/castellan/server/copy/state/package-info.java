@@ -4,6 +4,8 @@
  *
  * <p>A command succeeds because what it reads back equals what was asked for, not because its
  * writes have returned. What cannot be read counts as a difference.
+ *
+ * <p>That comparison is the pure {@code InventoryComparison}.
  */
 @NullMarked
 package io.castellan.server.copy.state;
