@@ -4,6 +4,7 @@ import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.frontend.Connections;
 import io.castellan.server.lane.Failures;
+import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,9 @@ final class MqttRefusal extends RuntimeException {
       return refusal;
     } else if (cause instanceof AmqpException error) {
       return reason(error).because(error.detail());
+    } else if (cause instanceof RejectedExecutionException) {
+      // The event loops end one by one, and a takeover may need that of another connection.
+      return ReasonCode.UNAVAILABLE.because("the server is shutting down");
     }
     log.error("An MQTT operation failed unexpectedly", cause);
     return ReasonCode.UNSPECIFIED.because("internal error; see the server's log");

@@ -1,6 +1,5 @@
 package io.castellan.server.console.web;
 
-
 /**
  * Handles the requests of one console route. It runs on a worker thread and may block. It reports a
  * failure by throwing a {@code OperationException}.
