@@ -2,6 +2,7 @@ package io.castellan.server.accident;
 
 import static io.castellan.server.accident.BalanceSite.CRAWL;
 import static io.castellan.server.accident.BalanceSite.TOPIC;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -22,7 +23,9 @@ import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.QuorumProbe;
 import io.castellan.server.balance.RunCanceller;
 import io.castellan.server.balance.RunProgress;
+import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.DiskChange;
+import io.castellan.server.balance.core.Move;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
 import io.castellan.server.config.BrokerConfig;
@@ -366,6 +369,15 @@ class BalanceAccidentsTest {
             .toList();
   }
 
+  private static boolean hasArrived(Move move, ClusterLoad load) {
+    var locations = requireNonNull(load.partitions().get(move.partition())).locations();
+    return move.directories().entrySet().stream()
+        .allMatch(
+            target ->
+                new ClusterLoad.Location(target.getValue(), target.getValue())
+                    .equals(locations.get(target.getKey())));
+  }
+
   /** Starts a slow run, and kills it while replicas move between disks. */
   private static void interruptDiskMoves(ClusterClient client) {
     BalanceRun run =
@@ -407,9 +419,12 @@ class BalanceAccidentsTest {
             .leftovers()
             .toString()
             .contains("replica.alter.log.dirs.io.max.bytes.per.second=1024"));
+    List<Move> started = new LoadSnapshot(client).load().diskMoves();
     cluster.run("rebalance --cancel").expect(0, "Undid");
     cluster.expectAtRest();
-    assertEquals(List.of(), new LoadSnapshot(client).load().diskMoves());
+    ClusterLoad cancelled = new LoadSnapshot(client).load();
+    assertEquals(List.of(), cancelled.diskMoves());
+    assertFalse(started.stream().allMatch(move -> hasArrived(move, cancelled)), "none was undone");
 
     interruptDiskMoves(client);
     BalancePlan rest = plan(client, BalanceGoal.REBALANCE);
