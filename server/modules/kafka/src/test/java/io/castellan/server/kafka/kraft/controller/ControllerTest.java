@@ -68,6 +68,22 @@ class ControllerTest {
   }
 
   @Test
+  void aNewControllerFencesABrokerThatItNeverHearsFrom() {
+    controller.failOver(0);
+    controller.clock.advanceMs(8_000);
+    controller.heartbeat(2, false, List.of());
+    controller.heartbeat(3, false, List.of());
+    controller.cluster.expireSessions();
+    controller.commit();
+    assertState(controller, 1, List.of(1, 2, 3), List.of());
+
+    controller.clock.advanceMs(1_001);
+    controller.cluster.expireSessions();
+    controller.commit();
+    assertState(controller, 2, List.of(2, 3), List.of());
+  }
+
+  @Test
   void before36AShrinkingIsrRaisesTheLeaderEpoch() {
     ControllerFixture old = withBrokers(MetadataVersion.V3_5_IV2);
     old.fence(3);
