@@ -51,7 +51,7 @@ class LocalClusterScriptTest {
   private static final int ZOOKEEPER = 2181;
   private static final int BROKER = 9092;
   private static final int[] PORTS = {
-    ZOOKEEPER, 2182, 2183, 2888, 2889, 2890, 3888, 3889, 3890, BROKER, 9093, 9094
+    ZOOKEEPER, 2182, 2183, 2888, 2889, 2890, 3888, 3889, 3890, 8048, 8049, 8050, BROKER, 9093, 9094
   };
 
   /** The exit code of a process that was terminated by SIGTERM. */
@@ -89,7 +89,7 @@ class LocalClusterScriptTest {
   @Test
   @FullMatrix
   void kraftClusterFoundsItsQuorumAndServesClients(@TempDir Path directory) throws Exception {
-    int offset = FreePorts.offset(BROKER, 9093, 9094, 9192, 9193, 9194);
+    int offset = FreePorts.offset(8048, 8049, 8050, BROKER, 9093, 9094, 9192, 9193, 9194);
     BinScriptsFixture installation = BinScriptsFixture.create(directory);
     try (ScriptProcess servers =
         new ScriptProcess(installation, directory, "cluster", offset, "--kraft")) {
