@@ -51,6 +51,7 @@ class StatusFileTest implements HealthSource {
       notInSync = "behind";
       assertEquals("1 behind", probe("in-sync"));
       assertEquals("0 ", probe("ready"));
+      assertEquals("0 ", probe(""), "an empty argument means ready");
       notReady = "two\nlines" + "!".repeat(5000);
       assertTrue(probe("ready").startsWith("1 two lines!"));
       assertEquals("0 ", probe("live"));
