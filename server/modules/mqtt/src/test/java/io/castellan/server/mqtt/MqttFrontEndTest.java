@@ -389,6 +389,13 @@ class MqttFrontEndTest {
     MemoryLog log = cluster.log(shard.topic(), shard.partition());
     log.hold();
     reader.subscribe("t", 1);
+    // The replay begins after the SUBACK.
+    Await.until(
+        "the copy is in the queue's log",
+        () ->
+            log.records().stream()
+                .flatMap(entry -> Stream.ofNullable(entry.value()))
+                .anyMatch(value -> new String(value, UTF_8).contains("old")));
     writer.send(message("t", "new", 0).retained(true).build());
     writer.subscribe("after the publish", 0);
     log.release();
