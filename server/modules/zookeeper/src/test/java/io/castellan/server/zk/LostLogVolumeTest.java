@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.castellan.server.logging.LoggerCapture;
+import io.castellan.server.storage.StateFile;
 import io.castellan.server.zk.store.ZkDataDirLayout;
 import io.castellan.server.zk.store.ZkDirectoryReport;
 import io.castellan.testing.Await;
@@ -15,9 +16,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members of an ensemble that start with their dataDir, but without their dataLogDir. */
 @Tag("slow")
@@ -84,6 +88,50 @@ class LostLogVolumeTest {
       ensemble.start(2);
       ensemble.start(3);
       assertEquals(3, ensemble.awaitLeader());
+    }
+  }
+
+  /** A copy of a running server's dataDir is what a kill leaves. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void killedFollowersElectTheLeaderThatOutlivedThem(boolean leaderRestarts) throws Exception {
+    try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 0).withSeparateLogs()) {
+      ensemble.startAll();
+      long leader = ensemble.awaitLeader();
+      List<Long> followers = Stream.of(1L, 2L, 3L).filter(id -> id != leader).toList();
+      Map<Long, byte[]> states = new HashMap<>();
+      for (long id : followers) {
+        ensemble.create(id, "/through" + id);
+        Path state = ensemble.dataDir(id).resolve("version-2/" + StateFile.NAME);
+        Await.until(
+            "an open log",
+            () -> {
+              StateFile read = StateFile.read(state.getParent());
+              return read.has("log.reached") && !read.has("log.closed");
+            });
+        states.put(id, Files.readAllBytes(state));
+      }
+      for (long id : followers) {
+        ensemble.stop(id);
+        Files.write(ensemble.dataDir(id).resolve("version-2/" + StateFile.NAME), states.get(id));
+        Files.move(ensemble.logDir(id), directory.resolve("unmounted" + id));
+      }
+      if (leaderRestarts) {
+        Path files = ensemble.dataDir(leader).resolve("version-2");
+        Await.strictly("the leader steps down", () -> StateFile.read(files).has("epoch.end"));
+        ensemble.stop(leader);
+        ensemble.start(leader);
+      }
+
+      for (long id : followers) {
+        ensemble.start(id);
+      }
+
+      assertEquals(leader, ensemble.awaitLeader());
+      for (long id : followers) {
+        assertEquals(
+            followers.stream().map(each -> "through" + each).toList(), ensemble.znodes(id));
+      }
     }
   }
 

@@ -105,6 +105,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
         electionZxid.getAsLong(),
         storage.currentEpoch(),
         lost == null ? 0 : lost.bound(storage.currentEpoch()),
+        storage.epochEnd(),
         quorumConfig.isObserver(),
         quorumConfig.configText());
   }

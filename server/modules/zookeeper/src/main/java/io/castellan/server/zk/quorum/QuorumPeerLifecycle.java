@@ -422,6 +422,9 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     pipeline.execute(List.of(new ZabAction.Fsync()));
     pipeline.afterPendingActions(
         () -> {
+          if (role instanceof ZabLeaderRole leader && leader.epochEnd() > 0) {
+            storage.onEpochEnded(leader.epochEnd());
+          }
           if (role instanceof ZabObserverRole
               && !roleConfig.observerLogs()
               && !quorumConfig.isObserver()) {

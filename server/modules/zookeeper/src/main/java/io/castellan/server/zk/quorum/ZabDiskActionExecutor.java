@@ -32,6 +32,7 @@ public final class ZabDiskActionExecutor {
   private final QuorumPeerStorage store;
   private long acceptedEpoch;
   private long currentEpoch;
+  private long epochEnd;
   private boolean needsFullSync;
   private @Nullable LostLog lostLog;
 
@@ -55,6 +56,7 @@ public final class ZabDiskActionExecutor {
     ZabEpochFiles.Epochs epochs = store.epochs().recover(pipeline.tree().lastZxid(), logVerified);
     this.acceptedEpoch = epochs.accepted();
     this.currentEpoch = epochs.current();
+    this.epochEnd = store.witness().epochEnd();
   }
 
   /**
@@ -80,6 +82,22 @@ public final class ZabDiskActionExecutor {
 
   long currentEpoch() {
     return currentEpoch;
+  }
+
+  /** Returns the last zxid of the epoch that this server has last led to its end, or 0. */
+  long epochEnd() {
+    return epochEnd;
+  }
+
+  /** Called when this server has stepped down, and has fsynced all that it proposed. */
+  void onEpochEnded(long lastZxid) {
+    epochEnd = lastZxid;
+    pipeline.onLogLane(
+        () -> {
+          store.witness().setEpochEnd(lastZxid);
+          return ZabDiskActionExecutor::noOp;
+        },
+        ZabDiskActionExecutor::noOp);
   }
 
   /** Returns what this server has lost, until it has a leader's history. */
@@ -160,6 +178,7 @@ public final class ZabDiskActionExecutor {
             store.witness().onEpochChanged();
             return () -> {
               currentEpoch = write.epoch();
+              epochEnd = 0;
               lostLog = null;
             };
           },

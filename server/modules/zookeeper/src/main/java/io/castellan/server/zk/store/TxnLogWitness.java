@@ -26,6 +26,7 @@ public final class TxnLogWitness {
   private static final String CLOSED = "log.closed";
   private static final String SNAPSHOT = "snapshot";
   private static final String EPOCH = "epoch";
+  private static final String EPOCH_END = "epoch.end";
   private static final String HAS_FILES = "log.exists";
   private static final String WAITING = "waiting";
   private static final String RESYNCING = "resyncing";
@@ -175,8 +176,30 @@ public final class TxnLogWitness {
 
   /** Called after currentEpoch was written. */
   public void onEpochChanged() {
+    setEpochEnd(0);
     if (!open && layout.isSplit()) {
       record(zxid, false);
+    }
+  }
+
+  /** Returns what {@link #setEpochEnd} has recorded, or 0. */
+  public long epochEnd() {
+    return layout.isSplit() ? read().getLong(EPOCH_END, 0) : 0;
+  }
+
+  /**
+   * Records the last zxid of an epoch that this server has led, or removes it if that is 0. With
+   * it, followers that have lost their logs can elect this server after its restart too.
+   */
+  public void setEpochEnd(long lastZxid) {
+    try {
+      if (epochEnd() != lastZxid && layout.isSplit()) {
+        StateFile state = read();
+        state.set(EPOCH_END, lastZxid == 0 ? null : Zxid.hex(lastZxid));
+        state.save();
+      }
+    } catch (StorageException e) {
+      log.warn("Cannot record the end of an epoch; check the disk: {}", e.getMessage());
     }
   }
 

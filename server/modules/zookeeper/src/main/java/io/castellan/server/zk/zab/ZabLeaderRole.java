@@ -290,6 +290,14 @@ public final class ZabLeaderRole implements ZabRole {
     return broadcast.end();
   }
 
+  /**
+   * Returns the last zxid of this leader's epoch, or 0 if no quorum has accepted that epoch. Final
+   * after {@link #onRoleEnded}.
+   */
+  public long epochEnd() {
+    return phase() == ZabPhase.DISCOVERY ? 0 : Math.max(Zxid.first(epoch()), broadcast.lastZxid());
+  }
+
   @Override
   public void onTreeReplaced() {
     broadcast.onTreeReplaced();

@@ -35,6 +35,8 @@ enum InjectedZabBug {
   VOTES_BELOW_LAST_LOGGED_ZXID,
   /** Injected bug: a server that has lost its log votes with the rest of its data. */
   VOTES_WITHOUT_ITS_LOG,
+  /** Injected bug: a leader that has crashed claims to have every transaction of its epoch. */
+  CLAIMS_EPOCH_AFTER_CRASH,
   /** Injected bug: proposed and active configs are written without an fsync. */
   SKIPS_CONFIG_FSYNC
 }

@@ -224,6 +224,17 @@ final class SimulatedEnsemble {
     simulation.after(simulation.between(0, 6 * MAX_PAUSE_MS), () -> loseLogs(keepsQuorum));
   }
 
+  /** Takes the logs of all followers at a random moment, and returns their leader. */
+  SimulatedZabServer loseFollowersLogs() {
+    simulation.runFor(simulation.between(0, 3_000));
+    simulation.runUntil(
+        "a leader serves", 60_000, () -> servers.stream().allMatch(SimulatedZabServer::isServing));
+    SimulatedZabServer leader =
+        servers.stream().filter(SimulatedZabServer::isServingLeader).findAny().orElseThrow();
+    servers.stream().filter(server -> !server.equals(leader)).forEach(SimulatedZabServer::loseLog);
+    return leader;
+  }
+
   private void writeNow() {
     if (writesStopped) {
       return;

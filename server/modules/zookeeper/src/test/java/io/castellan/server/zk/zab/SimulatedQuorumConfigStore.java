@@ -1,5 +1,7 @@
 package io.castellan.server.zk.zab;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.simulation.SimulatedDisk;
@@ -21,6 +23,11 @@ final class SimulatedQuorumConfigStore {
   private final boolean reconfigEnabled;
   private final boolean skipFsync;
   private QuorumConfigTracker quorumConfig;
+
+  /** The version of the newest config on disk when the server last acknowledged anything. */
+  private long ackedVersion;
+
+  private long writtenVersion;
 
   /**
    * Creates a simulated on-disk store for the ensemble config.
@@ -53,6 +60,18 @@ final class SimulatedQuorumConfigStore {
   /** Reloads the config from disk, as after a process restart. */
   void restart() {
     quorumConfig = read();
+    writtenVersion = storedVersion();
+    assertTrue(
+        writtenVersion >= ackedVersion,
+        () -> "server " + serverId + " lost the config " + Zxid.hex(ackedVersion));
+  }
+
+  void onAck() {
+    ackedVersion = writtenVersion;
+  }
+
+  private long storedVersion() {
+    return Math.max(membership(ACTIVE).version(), membership(NEXT).version());
   }
 
   QuorumConfigTracker current() {
@@ -63,7 +82,8 @@ final class SimulatedQuorumConfigStore {
    * Returns this simulated server's inputs to leader election, such as its last zxid, currentEpoch
    * and ensemble config.
    */
-  FastLeaderElectionCandidate candidateState(long lastZxid, long currentEpoch, long lostZxid) {
+  FastLeaderElectionCandidate candidateState(
+      long lastZxid, long currentEpoch, long lostZxid, long epochEnd) {
     ServerLine own = quorumConfig.active().find(serverId);
     boolean observes = own != null && own.observer();
     return new FastLeaderElectionCandidate(
@@ -71,6 +91,7 @@ final class SimulatedQuorumConfigStore {
         lastZxid,
         currentEpoch,
         lostZxid,
+        epochEnd,
         observes,
         quorumConfig.active().text());
   }
@@ -101,5 +122,8 @@ final class SimulatedQuorumConfigStore {
     } else {
       disk.writeAndFsync(file, membership.text());
     }
+    writtenVersion = storedVersion();
+    // A leader replaces a proposed config that was never committed.
+    ackedVersion = Math.min(ackedVersion, writtenVersion);
   }
 }

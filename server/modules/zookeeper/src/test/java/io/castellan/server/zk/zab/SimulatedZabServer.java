@@ -82,6 +82,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
             disk, id, cluster.membership, cluster.reconfigures, skipFsync);
     disk.writeAndFsync("accepted", "0");
     disk.writeAndFsync("current", "0");
+    disk.writeAndFsync("epochEnd", "0");
     this.snapshots = new SimulatedSnapshotStore(cluster, disk);
     this.sessions = new SimulatedSessionTracker(simulation);
   }
@@ -217,7 +218,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return quorumConfig.candidateState(
         restoring ? Zxid.last(currentEpoch) : tree.lastZxid(),
         currentEpoch,
-        cluster.injectedBug == InjectedZabBug.VOTES_WITHOUT_ITS_LOG ? 0 : lostZxid);
+        cluster.injectedBug == InjectedZabBug.VOTES_WITHOUT_ITS_LOG ? 0 : lostZxid,
+        readLong("epochEnd"));
   }
 
   // The following methods drive leader election.
@@ -506,7 +508,9 @@ final class SimulatedZabServer implements SimulatedHost.Program {
    * crashes would rarely hit.
    */
   private void maybeCrashSoon() {
-    if (cluster.injectedBug != InjectedZabBug.NONE && simulation.chance(0.2)) {
+    if (cluster.injectedBug != InjectedZabBug.NONE
+        && cluster.injectedBug != InjectedZabBug.CLAIMS_EPOCH_AFTER_CRASH
+        && simulation.chance(0.2)) {
       host.after(disk.nextLatencyMs(), () -> cluster.crashUnlessFaultsStopped(host));
     }
   }
@@ -617,6 +621,9 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   private void send(long connection, ZabMessage message) {
     cluster.checker.countSync(message);
+    if (message instanceof ZabMessage.Ack) {
+      quorumConfig.onAck();
+    }
     if (connection == ZabRole.LEADER_CONNECTION || message instanceof ZabMessage.NewLeader) {
       cluster.checker.onSent(id(), acceptedEpoch, message, lastTxnInTree());
     }
@@ -639,6 +646,9 @@ final class SimulatedZabServer implements SimulatedHost.Program {
         cluster.checker.onRestored(tree.lastZxid());
       }
       tree.beginEpoch(serve.lastZxid());
+      if (cluster.injectedBug == InjectedZabBug.CLAIMS_EPOCH_AFTER_CRASH) {
+        write("epochEnd", serve.lastZxid(), false);
+      }
     }
     restoring = false;
   }
@@ -675,11 +685,18 @@ final class SimulatedZabServer implements SimulatedHost.Program {
         cluster.injectedBug == InjectedZabBug.VOTES_BELOW_LAST_LOGGED_ZXID
             ? List.of()
             : role.onRoleEnded();
+    long epochEnd = role instanceof ZabLeaderRole leader ? leader.epochEnd() : 0;
     role = new ZabLookingRole();
     serving = false;
     execute(finalActions);
     execute(List.of(new ZabAction.Fsync()));
-    afterPendingActions(() -> onLeft(next));
+    afterPendingActions(
+        () -> {
+          if (epochEnd > 0) {
+            write("epochEnd", epochEnd, false);
+          }
+          onLeft(next);
+        });
   }
 
   /** Runs the task after all pending actions have been executed. */

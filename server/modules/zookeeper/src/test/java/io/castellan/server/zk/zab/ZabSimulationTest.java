@@ -1,16 +1,20 @@
 package io.castellan.server.zk.zab;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.simulation.FaultInjector;
+import io.castellan.server.simulation.SimulatedHost;
 import io.castellan.testing.Seeds;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ZabSimulationTest {
   private static final int SEEDS = Seeds.count(50);
@@ -48,6 +52,45 @@ class ZabSimulationTest {
       lostLogs += cluster.checker.lostLogs;
     }
     assertTrue(lostLogs > SEEDS / 2, lostLogs + " lost logs");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
+  void leaderRecoversAllFollowersThatCrashAndLoseTheirLogs(int voters) {
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      SimulatedEnsemble cluster = new SimulatedEnsemble(seed, voters, 0, InjectedZabBug.NONE);
+      cluster.startAll();
+      cluster.loseFollowersLogs();
+      cluster.awaitConvergence();
+    }
+  }
+
+  /** The followers may have committed what the leader had not logged, so they must not elect it. */
+  @Test
+  void leaderThatCrashesTooIsNotTrusted() {
+    long[] critical =
+        LongStream.rangeClosed(1, 250)
+            .filter(seed -> losesWriteAfterCrash(seed, InjectedZabBug.CLAIMS_EPOCH_AFTER_CRASH))
+            .limit(3)
+            .toArray();
+    assertTrue(critical.length > 0, "no leader lacked a committed write");
+    for (long seed : critical) {
+      assertFalse(losesWriteAfterCrash(seed, InjectedZabBug.NONE), "seed " + seed);
+    }
+  }
+
+  private static boolean losesWriteAfterCrash(long seed, InjectedZabBug injectedBug) {
+    SimulatedEnsemble cluster = new SimulatedEnsemble(seed, 3, 0, injectedBug);
+    cluster.startAll();
+    SimulatedHost leader = cluster.loseFollowersLogs().host;
+    leader.crash();
+    leader.start();
+    try {
+      cluster.simulation.runFor(10_000);
+      return false;
+    } catch (AssertionError e) {
+      return true;
+    }
   }
 
   @ParameterizedTest
@@ -91,9 +134,10 @@ class ZabSimulationTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      // The injected bug SKIPS_CONFIG_FSYNC shows only during a reconfig, so ReconfigSimulationTest
-      // tests it instead.
-      names = {"NONE", "SKIPS_CONFIG_FSYNC"})
+      // SKIPS_CONFIG_FSYNC shows only during a reconfig, so ReconfigSimulationTest tests it
+      // instead.
+      // The last one needs the accident of leaderThatCrashesTooIsNotTrusted.
+      names = {"NONE", "SKIPS_CONFIG_FSYNC", "CLAIMS_EPOCH_AFTER_CRASH"})
   void detectsEveryInjectedBug(InjectedZabBug injectedBug) {
     AssertionError found = null;
     for (long seed = 1; seed <= 250 && found == null; seed++) {

@@ -62,6 +62,9 @@ public final class FastLeaderElection {
    */
   private boolean awaitingEstablishment;
 
+  /** Whether a voter has missed this server's vote since it was last sent to all. */
+  private boolean isVoteMissed;
+
   private long round;
   private long resendMs;
   private long resendAtMs = NO_DEADLINE;
@@ -161,6 +164,7 @@ public final class FastLeaderElection {
             candidateState.lastZxid(),
             candidateState.currentEpoch(),
             candidateState.lostZxid(),
+            candidateState.epochEnd(),
             candidateState.observer(),
             config);
   }
@@ -204,10 +208,16 @@ public final class FastLeaderElection {
           ? respondToLookingServer(from, message)
           : ElectionStep.NONE;
     }
+    if (message.state() == PeerState.LOOKING
+        && voteOf(message).equals(Vote.NONE)
+        && candidateState.quorumVerifier().mayLead(from)) {
+      return onLostLog(nowMs);
+    }
     if (!candidateState.quorumVerifier().isVoter(message.leader())) {
       return message.state() == PeerState.LOOKING ? onNonVoting(from, nowMs) : ElectionStep.NONE;
     }
-    if (!isBehind(message)) {
+    isVoteMissed |= isBehind(message);
+    if (!isVoteMissed) {
       resendAtMs = nowMs + resendMs;
     }
     return switch (message.state()) {
@@ -219,8 +229,8 @@ public final class FastLeaderElection {
 
   /**
    * Returns whether the sender is LOOKING in the current round and has a worse vote than this
-   * server. That sender has evidently missed this server's vote. Its notifications must not reset
-   * the resend timer, or this server might never resend its vote.
+   * server. That sender has evidently missed this server's vote. From then on no notification may
+   * reset the resend timer, or this server might never resend its vote.
    */
   private boolean isBehind(ElectionMessage message) {
     return message.state() == PeerState.LOOKING
@@ -305,11 +315,26 @@ public final class FastLeaderElection {
     if (message.round() > round) {
       round = message.round();
       roundVotes.clear();
-      notifications = propose(beats(received, ownVote) ? received : ownVote);
-    } else if (beats(received, vote)) {
+      notifications = propose(adopts(from, received, ownVote) ? received : ownVote);
+    } else if (adopts(from, received, vote)) {
       notifications = propose(received);
     }
     roundVotes.put(from, message);
+    updateFinalizeDeadline(nowMs);
+    return output(notifications, null);
+  }
+
+  /**
+   * Handles a voter that has lost its log, and supports nobody yet. If it has crashed, it does not
+   * know where that log ended, so it needs a candidate that has the whole epoch.
+   */
+  private ElectionStep onLostLog(long nowMs) {
+    Vote whole = Vote.forWholeEpoch(serverId, candidateState.currentEpoch());
+    if (ownVote.equals(Vote.NONE) || !candidateState.hasWholeEpoch() || !beats(whole, vote)) {
+      return ElectionStep.NONE;
+    }
+    ownVote = whole;
+    List<OutboundNotification> notifications = propose(whole);
     updateFinalizeDeadline(nowMs);
     return output(notifications, null);
   }
@@ -418,6 +443,16 @@ public final class FastLeaderElection {
         && challenger.beats(current);
   }
 
+  /**
+   * Like {@link #beats}, for a received vote. Whoever supports another server of weight 0 knows a
+   * pending config that gives it weight, and would wait for this server's vote forever.
+   */
+  private boolean adopts(long from, Vote received, Vote current) {
+    boolean isRelayed =
+        from != received.leader() && candidateState.quorumVerifier().mayLead(received.leader());
+    return isRelayed ? maySupport(received) && received.beats(current) : beats(received, current);
+  }
+
   private boolean hasLostLog() {
     return candidateState.lostZxid() != 0;
   }
@@ -427,8 +462,8 @@ public final class FastLeaderElection {
    *
    * <p>A vote promises that the candidate has every committed transaction that the voter has
    * acknowledged. A server that has lost its log can promise that only if the candidate would have
-   * beaten the lost log too, or if nothing can be committed without the candidate. Otherwise it
-   * follows a leader that the others have elected without it.
+   * beaten the lost log too, if it has the whole epoch of that log, or if nothing can be committed
+   * without it. Otherwise it follows a leader that the others have elected without it.
    */
   public boolean maySupport(Vote candidate) {
     if (!hasLostLog()) {
@@ -448,10 +483,12 @@ public final class FastLeaderElection {
     Vote kept = new Vote(Long.MIN_VALUE, keptZxid, candidateState.currentEpoch());
     return candidate.leader() != serverId
         && ((isIndispensable && candidate.beats(kept))
-            || (candidate.beats(lost) && !candidate.isRestore()));
+            || (candidate.beats(lost) && !candidate.isRestore())
+            || candidate.equals(Vote.forWholeEpoch(candidate.leader(), lost.peerEpoch())));
   }
 
   private List<OutboundNotification> notifyAllVoters() {
+    isVoteMissed = false;
     List<OutboundNotification> notifications = new ArrayList<>();
     for (long voter : candidateState.quorumVerifier().voters()) {
       if (voter != serverId) {

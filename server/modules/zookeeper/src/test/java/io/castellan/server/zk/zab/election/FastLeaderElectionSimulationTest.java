@@ -173,9 +173,9 @@ class FastLeaderElectionSimulationTest {
   @Test
   void doesNotExchangeVotesForeverWithServerThatIsNotInConfig() {
     FastLeaderElectionCandidate threeVoterState =
-        new FastLeaderElectionCandidate(majority(3), 0, 0, 0, false, "");
+        new FastLeaderElectionCandidate(majority(3), 0, 0, 0, 0, false, "");
     FastLeaderElectionCandidate fourVoterState =
-        new FastLeaderElectionCandidate(majority(4), 0, 0, 0, false, "");
+        new FastLeaderElectionCandidate(majority(4), 0, 0, 0, 0, false, "");
     FastLeaderElection server1 =
         new FastLeaderElection(1, threeVoterState, FastLeaderElectionTimeouts.DEFAULT);
     FastLeaderElection server4 =

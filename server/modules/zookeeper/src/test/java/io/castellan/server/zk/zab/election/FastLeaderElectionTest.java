@@ -5,11 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.zk.zab.Zxid;
+import io.castellan.server.zk.zab.quorum.HierarchicalQuorumVerifier;
 import io.castellan.server.zk.zab.quorum.JointQuorumVerifier;
 import io.castellan.server.zk.zab.quorum.MajorityQuorumVerifier;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -174,15 +177,68 @@ class FastLeaderElectionTest {
   }
 
   @Test
+  void votersThatAgreeDoNotDelayTheResendForOneThatIsBehind() {
+    FastLeaderElection election = looking(5, 5);
+    long resendAtMs = election.deadlineMs();
+
+    election.onMessage(1, looking(1, 5).notificationTo(5).message(), NOW_MS + 1);
+    election.onMessage(2, election.notificationTo(2).message(), NOW_MS + 2);
+
+    assertEquals(resendAtMs, election.deadlineMs());
+  }
+
+  @Test
+  void serverOfWeightZeroGetsTheVoteOnlyIfAnotherSupportsIt() {
+    var state =
+        candidateState(
+            JointQuorumVerifier.of(
+                new HierarchicalQuorumVerifier(
+                    Map.of(1L, 1L, 2L, 1L, 3L, 1L), Map.of(1L, 1L, 2L, 1L, 3L, 0L))));
+    var election = new FastLeaderElection(1, state, FastLeaderElectionTimeouts.DEFAULT);
+    election.lookForLeader(state, NOW_MS);
+    ElectionMessage voteFor3 = looking(3, 3).notificationTo(1).message();
+
+    election.onMessage(3, voteFor3, NOW_MS);
+    assertEquals(1, election.vote().leader());
+    election.onMessage(2, voteFor3, NOW_MS);
+    assertEquals(3, election.vote().leader());
+  }
+
+  @Test
   void oneOfTwoVotersWithoutItsLogSupportsNoCandidateBehindItsSnapshot() {
     long kept = 0x300000005L;
     var state =
         new FastLeaderElectionCandidate(
-            JointQuorumVerifier.of(majorityOf(2)), kept, 4, Long.MAX_VALUE, false, "config");
+            JointQuorumVerifier.of(majorityOf(2)), kept, 4, Long.MAX_VALUE, 0, false, "config");
     var election = new FastLeaderElection(2, state, FastLeaderElectionTimeouts.DEFAULT);
     assertTrue(election.maySupport(new Vote(1, kept, 4)));
     assertFalse(election.maySupport(new Vote(1, kept, 3)));
     assertFalse(election.maySupport(new Vote(1, kept - 1, 4)));
+  }
+
+  @Test
+  void voterWithoutItsLogSupportsOnlyTheLeaderThatHasItsWholeEpoch() {
+    long end = 0x300000005L;
+    assertTrue(isSupportedWithoutLog(end, 3, end));
+    assertTrue(isSupportedWithoutLog(0x200000009L, 3, Zxid.first(3)), "an epoch without writes");
+    assertFalse(isSupportedWithoutLog(end, 3, 0), "a follower, or a leader that has crashed");
+    assertFalse(isSupportedWithoutLog(end - 1, 3, end), "an older copy of the leader's log");
+    assertFalse(isSupportedWithoutLog(end, 3, 0x200000009L), "a leader that has followed since");
+    assertFalse(isSupportedWithoutLog(0x200000009L, 2, 0x200000009L), "an earlier leader");
+  }
+
+  /** Server 2 has lost its log in epoch 3, and asks server 1 for its vote. */
+  private static boolean isSupportedWithoutLog(long lastZxid, long epoch, long epochEnd) {
+    JointQuorumVerifier three = JointQuorumVerifier.of(majorityOf(3));
+    var intact = new FastLeaderElectionCandidate(three, lastZxid, epoch, 0, epochEnd, false, "");
+    var lost = new FastLeaderElectionCandidate(three, 0, 3, Zxid.last(3), 0, false, "");
+    var candidate = new FastLeaderElection(1, intact, FastLeaderElectionTimeouts.DEFAULT);
+    var voter = new FastLeaderElection(2, lost, FastLeaderElectionTimeouts.DEFAULT);
+    candidate.lookForLeader(intact, NOW_MS);
+    voter.lookForLeader(lost, NOW_MS);
+    candidate.onMessage(2, voter.notificationTo(1).message(), NOW_MS);
+    voter.onMessage(1, candidate.notificationTo(2).message(), NOW_MS);
+    return voter.vote().leader() == 1;
   }
 
   private static FastLeaderElection looking(long id, int voters) {
@@ -197,7 +253,7 @@ class FastLeaderElectionTest {
   }
 
   private static FastLeaderElectionCandidate candidateState(JointQuorumVerifier quorumVerifier) {
-    return new FastLeaderElectionCandidate(quorumVerifier, 0, 0, 0, false, "config");
+    return new FastLeaderElectionCandidate(quorumVerifier, 0, 0, 0, 0, false, "config");
   }
 
   private static MajorityQuorumVerifier majorityOf(int voters) {

@@ -139,7 +139,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
 
   private FastLeaderElectionCandidate candidateState() {
     return new FastLeaderElectionCandidate(
-        quorumVerifier, readLong("zxid"), readLong("epoch"), 0, observer, "");
+        quorumVerifier, readLong("zxid"), readLong("epoch"), 0, 0, observer, "");
   }
 
   private void lookForLeader(FastLeaderElection current) {
