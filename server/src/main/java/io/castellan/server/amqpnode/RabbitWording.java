@@ -45,7 +45,7 @@ public final class RabbitWording {
           "Node %s may be unable to reach this one. It connected to %s:%s and was told to use %s, and has not connected to it. Check that it can reach that address";
       case ZOOKEEPER_UNREACHABLE ->
           "Cannot reach the cluster's metadata, so leaders cannot change. Check that a majority of the nodes runs";
-      case CLUSTER_EXISTS ->
+      case CLUSTER_EXISTS, SECOND_CLUSTER ->
           "This node is empty, but nodes of an existing cluster are calling it. "
               + RESTORE_OR_REJOIN;
       case BROKER_ID_IN_USE ->

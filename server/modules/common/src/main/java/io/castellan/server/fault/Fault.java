@@ -50,6 +50,8 @@ public enum Fault {
   // A broker's identity and directories
   CLUSTER_EXISTS(
       "This controller's metadata log is empty, but nodes of an existing cluster are calling it, so it does not create a new cluster. Stop it, and mount or restore its disk. If the disk is lost, list the other controllers in controller.quorum.bootstrap.servers, and start it on empty directories. To create a new cluster, stop the calling nodes and restart it"),
+  SECOND_CLUSTER(
+      "This controller has created a new cluster since it started, and now a voter of another cluster is calling it. If it belongs to that one, clients may be writing to the wrong cluster. Stop it, and mount or restore its disk. If the disk is lost, list the other controllers in controller.quorum.bootstrap.servers, and start it on empty directories"),
   BROKER_ID_IN_USE(
       "Cannot register broker ID %s: %s is held by ZooKeeper session 0x%s. Stop the other broker with this ID, or set a different broker.id"),
   OTHER_CLUSTER(

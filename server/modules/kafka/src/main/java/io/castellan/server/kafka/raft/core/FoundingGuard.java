@@ -11,6 +11,9 @@ import org.slf4j.LoggerFactory;
  * <p>But the cluster keeps calling it: a leader announces itself to a silent voter every second,
  * and nodes without a leader fetch from it. So a sole voter with an empty log listens for longer
  * than that, and does not stand once it has been called by a node that has records.
+ *
+ * <p>This rests on a timer, because silence is all that a new cluster can show. If the first call
+ * is later, on a stalled machine or network, the second cluster exists and can only be reported.
  */
 final class FoundingGuard {
   private static final Logger LOG = LoggerFactory.getLogger(FoundingGuard.class);
@@ -19,6 +22,7 @@ final class FoundingGuard {
   private final RaftNode node;
   private boolean active;
   private boolean called;
+  private boolean founded;
   private long deadlineMs;
 
   FoundingGuard(RaftNode node) {
@@ -46,17 +50,28 @@ final class FoundingGuard {
         request instanceof RaftRequest.BeginEpoch
             || (request instanceof RaftRequest.Vote vote && vote.logEnd().offset() > 0)
             || (request instanceof RaftRequest.Fetch fetch && fetch.logEnd().offset() > 0);
+    // This node's own observers fetch too, but only the voters of another quorum send the rest.
+    boolean isFromVoter =
+        request instanceof RaftRequest.BeginEpoch || request instanceof RaftRequest.Vote;
+    if (founded && isFromVoter && node.nowMs >= deadlineMs) {
+      deadlineMs = node.nowMs + REMINDER_MS;
+      LOG.error(Fault.SECOND_CLUSTER.text());
+    }
   }
 
   long poll() {
     active = active && isSoleDynamicVoter(); // A leader's log brings the real voters.
+    founded = founded && isSoleDynamicVoter();
     if (active && node.nowMs >= deadlineMs) {
-      deadlineMs = node.nowMs + REMINDER_MS;
-      if (!called) {
+      if (called) {
+        deadlineMs = node.nowMs + REMINDER_MS;
+        if (!node.leader().hasLeader()) {
+          LOG.error(Fault.CLUSTER_EXISTS.text());
+        }
+      } else {
         active = false;
+        founded = true;
         node.elector.start();
-      } else if (!node.leader().hasLeader()) {
-        LOG.error(Fault.CLUSTER_EXISTS.text());
       }
     }
     return active ? deadlineMs : RaftNode.NEVER;

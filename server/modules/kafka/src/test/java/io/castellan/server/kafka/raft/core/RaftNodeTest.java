@@ -11,7 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.raft.core.SimulatedQuorum.Member;
+import io.castellan.server.logging.LoggerCapture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -348,6 +350,28 @@ class RaftNodeTest {
     quorum.startAll();
     quorum.sim.runFor(30_000);
     assertEquals(0, quorum.invariants.elections());
+  }
+
+  @Test
+  void aFounderThatIsCalledTooLateReportsTheSecondClusterOnce() {
+    quorum = new SimulatedQuorum(1, 1, 2, true);
+    try (LoggerCapture log = new LoggerCapture(FoundingGuard.class)) {
+      Member founder = quorum.member(1);
+      founder.start();
+      quorum.sim.runFor(5000);
+      quorum.member(2).start();
+      quorum.sim.runFor(5000);
+      assertEquals(founder, quorum.awaitLeader(0, 0));
+      assertEquals(List.of(), log.lines(), "its own observer is no other cluster");
+
+      var call =
+          new RaftRequest.BeginEpoch(
+              new LeaderAndEpoch(3, 7), SimulatedQuorum.endpoints(3), founder.key);
+      founder.run(node -> node.onForeignRequest(call));
+      founder.run(node -> node.onForeignRequest(call));
+
+      assertEquals(List.of(Fault.SECOND_CLUSTER.text()), log.lines());
+    }
   }
 
   @Test
