@@ -234,6 +234,61 @@ class LostLogsTest {
     }
   }
 
+  /** Apache Kafka leaves none of Castellan's files. */
+  @ParameterizedTest
+  @CsvSource({"castellan,castellan", "apache,castellan", "castellan,apache"})
+  void aDirectoryThatIsPutBackBesideItsHiddenFilesStarts(String savedBy, String replacedRun)
+      throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
+      cluster.define(1, COMBINED, config("raft"));
+      Path saved = saveAndRunAgain(cluster);
+      if (savedBy.equals("apache")) {
+        shell("find . -name '*castellan*' -delete", saved);
+      }
+      if (replacedRun.equals("apache")) {
+        shell("rm .castellan*", cluster.logDir(1));
+      }
+      shell("rm -r *; cp -a ../saved/* .", cluster.logDir(1));
+
+      cluster.start(1);
+
+      produce(cluster, "b");
+      assertEquals(List.of("a", "b"), values(cluster, 2));
+    }
+  }
+
+  @Test
+  void hiddenFilesOfTheLastRunDoNotMakeABackupCurrent() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
+      cluster
+          .define(1, COMBINED, config("raft"))
+          .put("metadata.log.dir", directory.resolve("metadata").toString());
+      saveAndRunAgain(cluster);
+      shell("rm -r *; cp -a ../saved/* .", cluster.logDir(1));
+
+      String refusal = assertThrows(StartException.class, () -> cluster.start(1)).toString();
+
+      assertTrue(refusal.contains("fault=LOGS_OLDER"), refusal);
+    }
+  }
+
+  private Path saveAndRunAgain(KraftTestCluster cluster) throws Exception {
+    cluster.start(1);
+    create(cluster, 1);
+    produce(cluster, "a");
+    cluster.stop(1);
+    copy(cluster.logDir(1), directory.resolve("saved"));
+    cluster.start(1);
+    produce(cluster, "later");
+    cluster.stop(1);
+    return directory.resolve("saved");
+  }
+
+  private static void shell(String line, Path in) throws Exception {
+    assertEquals(
+        0, new ProcessBuilder("sh", "-ec", line).directory(in.toFile()).start().waitFor(), line);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"raft", "zookeeper"})
   void aDiskThatReturnsDoesNotLeadInPlaceOfItsNewerCopy(String quorum) throws Exception {

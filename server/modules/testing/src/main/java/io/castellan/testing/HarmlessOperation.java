@@ -29,6 +29,10 @@ public enum HarmlessOperation {
   FIRST_FROM_EARLIER_RUN,
   LAST_FROM_EARLIER_RUN,
   FIXTURE_REUSED,
+  /**
+   * The same with {@code rm -r dir/*} and {@code cp -a copy/* dir}, which keeps the hidden files.
+   */
+  FIXTURE_PUT_BACK,
   RESET,
   CRASH_LOOP;
 
@@ -83,15 +87,18 @@ public enum HarmlessOperation {
         backUp(volumes, "");
         subject.stop();
       }
-      case FIRST_FROM_EARLIER_RUN, LAST_FROM_EARLIER_RUN, FIXTURE_REUSED -> {
+      case FIRST_FROM_EARLIER_RUN, LAST_FROM_EARLIER_RUN, FIXTURE_REUSED, FIXTURE_PUT_BACK -> {
         subject.stop();
-        backUp(volumes, "");
+        backUp(volumes, this == FIXTURE_PUT_BACK ? "\\..*" : "");
         Runnable forget = subject.mark();
         subject.start();
-        if (this == FIXTURE_REUSED) {
+        if (this == FIXTURE_REUSED || this == FIXTURE_PUT_BACK) {
           subject.write();
         }
         subject.stop();
+        if (this == FIXTURE_PUT_BACK) {
+          backUp(volumes, "[^.].*");
+        }
         forget.run();
       }
       case RESET -> {

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.MetadataReplay;
 import io.castellan.server.kafka.log.dir.DirectoryState;
+import io.castellan.server.kafka.log.dir.LogDigest;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.membership.core.StartDecision.Directory;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -99,8 +100,13 @@ public final class PreviousRun {
       String id = idOf(directory).toString();
       DirectoryState state = directory.state();
       boolean isClean = directory.hadCleanShutdown();
+      long recorded = state.run().entry(id).number();
       long epoch = seenByApache && !isClean ? -1 : directory.lastEpoch();
-      if (seenByApache || (isClean && epoch < 0) || epoch > state.run().entry(id).number()) {
+      if (hasLeftOverMarker(directory, state.facts(id, true))) {
+        // Without a state file, the metadata copy tells the run.
+        epoch = seenByApache ? seenEpoch : recorded < 0 ? Math.min(epoch, seenEpoch) : recorded;
+      }
+      if (seenByApache || (isClean && epoch < 0) || epoch > recorded) {
         state.adoptRun(id, epoch);
         // Apache Kafka registers before it opens its logs, and may have failed there.
         state.expectRun(seenByApache && seenFenced && !seenStopping ? seenEpoch : -1);
@@ -108,6 +114,22 @@ public final class PreviousRun {
       }
       isDated &= state.run().entry(id).number() == seenEpoch;
     }
+  }
+
+  /**
+   * Returns whether the clean shutdown file is from another run than the rest of its directory. It
+   * is hidden, so it stays when the rest is replaced with a shell's wildcard.
+   */
+  private boolean hasLeftOverMarker(LogDirectory directory, Directory recorded) {
+    long marked = directory.lastEpoch();
+    if (!directory.hadCleanShutdown() || marked < 0 || marked == recorded.own().number()) {
+      return false;
+    }
+    // If another server wrote it, the logs must show that they are still those of the recorded run.
+    return directory.isLastEpochOwn()
+        || (marked > seenEpoch
+            && recorded.own().number() == seenEpoch
+            && recorded.hasLogs(LogDigest.contentOf(directory).digest()));
   }
 
   /** Returns whether the copy can do without records that the controllers lack. Thread-safe. */

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.log.dir;
 
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,6 +17,9 @@ final class CleanShutdownFile {
   private static final Logger log = LoggerFactory.getLogger(CleanShutdownFile.class);
 
   static final String FILE = ".kafka_cleanshutdown";
+
+  /** Has the broker epoch of the last clean shutdown that Castellan has recorded here. */
+  private static final String OWN_FILE = ".castellan_cleanshutdown";
 
   /**
    * Apache Kafka 3.7 and later keep the broker epoch in the file, which is -1 in ZooKeeper mode.
@@ -62,16 +66,32 @@ final class CleanShutdownFile {
     return epoch.find() ? Long.parseLong(epoch.group(1)) : -1;
   }
 
+  /** Returns whether Castellan wrote the clean shutdown file that has this broker epoch. */
+  static boolean isOwn(Path directory, long brokerEpoch) {
+    return Long.toString(brokerEpoch).equals(ownFile(directory).read());
+  }
+
   /** Writes and fsyncs the clean shutdown file. */
   static void write(Path directory, long brokerEpoch, boolean possibleDataLoss) {
     // Without the epoch, Apache Kafka reports the possible loss too, as an unclean shutdown.
     String content =
         "{\"version\":0,\"brokerEpoch\":" + (possibleDataLoss ? -1 : brokerEpoch) + "}";
     file(directory).write(possibleDataLoss ? content + DATA_LOSS_SUFFIX : content);
+    try {
+      if (brokerEpoch >= 0) {
+        ownFile(directory).write(Long.toString(brokerEpoch));
+      }
+    } catch (StorageException e) {
+      log.debug("The clean shutdown file will pass for Apache Kafka's", e);
+    }
   }
 
   static void delete(Path directory) {
     DurableFileOps.delete(file(directory).path());
+  }
+
+  private static CheckpointFile ownFile(Path directory) {
+    return new CheckpointFile(directory.resolve(OWN_FILE));
   }
 
   private static CheckpointFile file(Path directory) {

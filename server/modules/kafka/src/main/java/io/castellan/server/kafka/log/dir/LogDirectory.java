@@ -196,6 +196,11 @@ public final class LogDirectory implements AutoCloseable {
     return hadCleanShutdown ? brokerEpoch : LegacyStateFiles.readEpoch(path);
   }
 
+  /** Returns whether Castellan wrote the {@link #lastEpoch}, and so has its run in the state. */
+  public boolean isLastEpochOwn() {
+    return hadCleanShutdown && CleanShutdownFile.isOwn(path, brokerEpoch);
+  }
+
   /** Returns true if the previous process shut down cleanly. */
   public boolean hadCleanShutdown() {
     return hadCleanShutdown;
