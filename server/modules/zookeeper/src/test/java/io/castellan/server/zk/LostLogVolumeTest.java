@@ -93,9 +93,12 @@ class LostLogVolumeTest {
 
   /** A copy of a running server's dataDir is what a kill leaves. */
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void killedFollowersElectTheLeaderThatOutlivedThem(boolean leaderRestarts) throws Exception {
+  @ValueSource(strings = {"runs on", "steps down and restarts", "restarts while it leads"})
+  void killedFollowersElectTheLeaderThatOutlivedThem(String leadersFate) throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 3, 0).withSeparateLogs()) {
+      if (leadersFate.equals("restarts while it leads")) {
+        ensemble.with("tickTime", "1000000");
+      }
       ensemble.startAll();
       long leader = ensemble.awaitLeader();
       List<Long> followers = Stream.of(1L, 2L, 3L).filter(id -> id != leader).toList();
@@ -116,9 +119,11 @@ class LostLogVolumeTest {
         Files.write(ensemble.dataDir(id).resolve("version-2/" + StateFile.NAME), states.get(id));
         Files.move(ensemble.logDir(id), directory.resolve("unmounted" + id));
       }
-      if (leaderRestarts) {
+      if (leadersFate.startsWith("steps down")) {
         Path files = ensemble.dataDir(leader).resolve("version-2");
         Await.strictly("the leader steps down", () -> StateFile.read(files).has("epoch.end"));
+      }
+      if (leadersFate.contains("restarts")) {
         ensemble.stop(leader);
         ensemble.start(leader);
       }

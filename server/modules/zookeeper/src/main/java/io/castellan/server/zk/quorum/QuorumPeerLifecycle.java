@@ -422,9 +422,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     pipeline.execute(List.of(new ZabAction.Fsync()));
     pipeline.afterPendingActions(
         () -> {
-          if (role instanceof ZabLeaderRole leader && leader.epochEnd() > 0) {
-            storage.onEpochEnded(leader.epochEnd());
-          }
+          recordEpochEnd(role);
           if (role instanceof ZabObserverRole
               && !roleConfig.observerLogs()
               && !quorumConfig.isObserver()) {
@@ -434,6 +432,12 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
           }
           pipeline.afterPendingActions(() -> startNextRole(next));
         });
+  }
+
+  private void recordEpochEnd(ZabRole ended) {
+    if (ended instanceof ZabLeaderRole leader && leader.epochEnd() > 0) {
+      storage.onEpochEnded(leader.epochEnd());
+    }
   }
 
   private void startNextRole(Runnable next) {
@@ -466,5 +470,6 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     pipeline.stopServing();
     connections.closeAll();
     electionDriver.stop();
+    recordEpochEnd(pipeline.role());
   }
 }

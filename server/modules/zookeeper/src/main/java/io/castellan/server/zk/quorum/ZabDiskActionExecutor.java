@@ -89,9 +89,12 @@ public final class ZabDiskActionExecutor {
     return epochEnd;
   }
 
-  /** Called when this server has stepped down, and has fsynced all that it proposed. */
+  /** Called when this server has stopped leading, and has no connection to a learner. */
   void onEpochEnded(long lastZxid) {
     epochEnd = lastZxid;
+    if (!store.witness().isInUse()) {
+      return;
+    }
     pipeline.onLogLane(
         () -> {
           store.witness().setEpochEnd(lastZxid);

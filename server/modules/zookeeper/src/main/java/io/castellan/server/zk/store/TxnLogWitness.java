@@ -182,6 +182,11 @@ public final class TxnLogWitness {
     }
   }
 
+  /** Returns whether anything is recorded, which takes a separate dataLogDir. Thread-safe. */
+  public boolean isInUse() {
+    return layout.isSplit();
+  }
+
   /** Returns what {@link #setEpochEnd} has recorded, or 0. */
   public long epochEnd() {
     return layout.isSplit() ? read().getLong(EPOCH_END, 0) : 0;

@@ -291,8 +291,8 @@ public final class ZabLeaderRole implements ZabRole {
   }
 
   /**
-   * Returns the last zxid of this leader's epoch, or 0 if no quorum has accepted that epoch. Final
-   * after {@link #onRoleEnded}.
+   * Returns the last zxid of this leader's epoch, or 0 if no quorum has accepted that epoch. No
+   * learner can have a later one once their connections are closed.
    */
   public long epochEnd() {
     return phase() == ZabPhase.DISCOVERY ? 0 : Math.max(Zxid.first(epoch()), broadcast.lastZxid());

@@ -647,7 +647,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
       }
       tree.beginEpoch(serve.lastZxid());
       if (cluster.injectedBug == InjectedZabBug.CLAIMS_EPOCH_AFTER_CRASH) {
-        write("epochEnd", serve.lastZxid(), false);
+        write("epochEnd", serve.lastZxid() + 1, false);
       }
     }
     restoring = false;

@@ -26,6 +26,9 @@ public final class FastLeaderElection {
   /** The deadline value when no timer is pending. */
   public static final long NO_DEADLINE = Long.MAX_VALUE;
 
+  /** Longer than the tick after which a leader notices that its followers are gone. */
+  private static final long LATER_LEADER_WAIT_MS = 5_000;
+
   private final long serverId;
   private final FastLeaderElectionTimeouts timeouts;
   private final ReceivedVotes roundVotes = new ReceivedVotes();
@@ -65,6 +68,10 @@ public final class FastLeaderElection {
   /** Whether a voter has missed this server's vote since it was last sent to all. */
   private boolean isVoteMissed;
 
+  /** The epoch of a leader that has responded and is ahead of the vote, and the wait for it. */
+  private long laterEpoch;
+
+  private long laterLeaderUntilMs = -1;
   private long round;
   private long resendMs;
   private long resendAtMs = NO_DEADLINE;
@@ -120,6 +127,7 @@ public final class FastLeaderElection {
     outOfElectionVotes.clear();
     unreachable.clear();
     nonVoting.clear();
+    laterLeaderUntilMs = -1;
     resendMs = timeouts.minResendMs();
     resendAtMs = nowMs + resendMs;
     List<OutboundNotification> notifications = propose(ownVote);
@@ -222,7 +230,7 @@ public final class FastLeaderElection {
     }
     return switch (message.state()) {
       case LOOKING -> onLooking(from, message, nowMs);
-      case FOLLOWING, LEADING -> output(List.of(), onDecidedVote(from, message));
+      case FOLLOWING, LEADING -> output(List.of(), onDecidedVote(from, message, nowMs));
       case OBSERVING -> ElectionStep.NONE;
     };
   }
@@ -351,7 +359,8 @@ public final class FastLeaderElection {
    * Handles a vote from a FOLLOWING or LEADING server. This server joins the leader named in the
    * vote once a quorum follows that leader and the leader itself reports LEADING.
    */
-  private @Nullable ZabElectionResult onDecidedVote(long from, ElectionMessage message) {
+  private @Nullable ZabElectionResult onDecidedVote(
+      long from, ElectionMessage message, long nowMs) {
     if (message.round() == round) {
       roundVotes.put(from, message);
       if (isEstablished(roundVotes, message)) {
@@ -362,6 +371,16 @@ public final class FastLeaderElection {
     if (isEstablished(outOfElectionVotes, message)) {
       round = message.round();
       return finish(voteOf(message));
+    }
+    if (message.state() == PeerState.LEADING
+        && message.peerEpoch() > vote.peerEpoch()
+        && laterLeaderUntilMs < 0) {
+      // A quorum that elects an earlier epoch has lost data. This leader will soon step down, and
+      // its vote then saves that data.
+      laterLeaderUntilMs = nowMs + LATER_LEADER_WAIT_MS;
+      laterEpoch = message.peerEpoch();
+      finalizeAtMs = NO_DEADLINE;
+      updateFinalizeDeadline(nowMs);
     }
     return null;
   }
@@ -416,7 +435,8 @@ public final class FastLeaderElection {
     Set<Long> accountedFor = new HashSet<>(roundVotes.agreeing(vote, round));
     accountedFor.addAll(unreachable);
     boolean allAccountedFor = accountedFor.containsAll(candidateState.quorumVerifier().voters());
-    return allAccountedFor ? nowMs : nowMs + timeouts.finalizeWaitMs();
+    long leaderDueMs = vote.peerEpoch() < laterEpoch ? laterLeaderUntilMs : -1;
+    return allAccountedFor ? nowMs : Math.max(nowMs + timeouts.finalizeWaitMs(), leaderDueMs);
   }
 
   private ZabElectionResult finish(Vote winner) {

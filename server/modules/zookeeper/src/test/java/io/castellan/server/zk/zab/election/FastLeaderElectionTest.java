@@ -205,6 +205,26 @@ class FastLeaderElectionTest {
   }
 
   @Test
+  void serversWithOlderDataWaitForTheLeaderThatHasNotYetMissedThem() {
+    var current =
+        new FastLeaderElectionCandidate(
+            JointQuorumVerifier.of(majorityOf(3)), Zxid.first(2), 2, 0, 0, false, "config");
+    var leader = new FastLeaderElection(1, current, FastLeaderElectionTimeouts.DEFAULT);
+    leader.designateLeader(current, 1);
+    FastLeaderElection wiped = looking(2, 3);
+    wiped.onMessage(3, looking(3, 3).notificationTo(2).message(), NOW_MS);
+    wiped.onMessage(1, leader.notificationTo(2).message(), NOW_MS);
+
+    assertNull(wiped.onTimer(NOW_MS + 2_000).result());
+
+    leader.lookForLeader(current, NOW_MS + 2_000);
+    wiped.onMessage(1, leader.notificationTo(2).message(), NOW_MS + 2_000);
+    wiped.onTimer(NOW_MS + 2_000 + FastLeaderElectionTimeouts.DEFAULT.finalizeWaitMs());
+    assertEquals(PeerState.FOLLOWING, wiped.state());
+    assertEquals(1, wiped.vote().leader());
+  }
+
+  @Test
   void oneOfTwoVotersWithoutItsLogSupportsNoCandidateBehindItsSnapshot() {
     long kept = 0x300000005L;
     var state =
@@ -220,7 +240,8 @@ class FastLeaderElectionTest {
   void voterWithoutItsLogSupportsOnlyTheLeaderThatHasItsWholeEpoch() {
     long end = 0x300000005L;
     assertTrue(isSupportedWithoutLog(end, 3, end));
-    assertTrue(isSupportedWithoutLog(0x200000009L, 3, Zxid.first(3)), "an epoch without writes");
+    assertTrue(isSupportedWithoutLog(Zxid.first(3), 3, Zxid.first(3)), "an epoch without writes");
+    assertFalse(isSupportedWithoutLog(0x200000009L, 3, Zxid.first(3)), "any log from before that");
     assertFalse(isSupportedWithoutLog(end, 3, 0), "a follower, or a leader that has crashed");
     assertFalse(isSupportedWithoutLog(end - 1, 3, end), "an older copy of the leader's log");
     assertFalse(isSupportedWithoutLog(end, 3, 0x200000009L), "a leader that has followed since");
