@@ -36,8 +36,9 @@ import org.slf4j.LoggerFactory;
  * <p>It adds three rules to that class's table:
  *
  * <ul>
- *   <li>A refusal is lifted if {@code castellan.accept.loss} applies, or if the operator has run
- *       {@code castellan accept-loss} after a refusal that listed the same partitions or more.
+ *   <li>A refusal is lifted if {@code castellan.accept.loss} applies (by default only to a sole
+ *       broker that is configured from variables), or if the operator has run {@code castellan
+ *       accept-loss} after a refusal that listed the same partitions or more.
  *   <li>Before it refuses with {@code LOGS_OLDER}, it waits {@value #PEER_WAIT_SECONDS} s for
  *       in-sync peers to start, unless a replica at stake has none. The timer only ends the wait
  *       with a refusal, never with a start.
@@ -191,7 +192,7 @@ public final class StartGuard {
     recorded.keySet().forEach(directory -> directory.state().clearLostUnknown());
   }
 
-  /** With older metadata the ISRs may be out of date, so the most complete log must lead. */
+  /** With older metadata the ISRs may be out of date, so every replica must catch up. */
   private void markDirectories(Verdict verdict, boolean isMetadataOlder) {
     recorded.forEach(
         (directory, own) -> {

@@ -99,14 +99,10 @@ public final class PreviousRun {
     for (LogDirectory directory : directories.online()) {
       String id = idOf(directory).toString();
       DirectoryState state = directory.state();
-      boolean isClean = directory.hadCleanShutdown();
-      long recorded = state.run().entry(id).number();
-      long epoch = seenByApache && !isClean ? -1 : directory.lastEpoch();
-      if (hasLeftOverMarker(directory, state.facts(id, true))) {
-        // Without a state file, the metadata copy tells the run.
-        epoch = seenByApache ? seenEpoch : recorded < 0 ? Math.min(epoch, seenEpoch) : recorded;
-      }
-      if (seenByApache || (isClean && epoch < 0) || epoch > recorded) {
+      Directory recorded = state.facts(id, true);
+      long epoch = lastEpoch(directory, recorded);
+      boolean isUndated = directory.hadCleanShutdown() && epoch < 0;
+      if (seenByApache || isUndated || epoch > recorded.own().number()) {
         state.adoptRun(id, epoch);
         // Apache Kafka registers before it opens its logs, and may have failed there.
         state.expectRun(seenByApache && seenFenced && !seenStopping ? seenEpoch : -1);
@@ -114,6 +110,19 @@ public final class PreviousRun {
       }
       isDated &= state.run().entry(id).number() == seenEpoch;
     }
+  }
+
+  /** Returns the broker epoch of the run that has left a directory's logs, or -1. */
+  private long lastEpoch(LogDirectory directory, Directory recorded) {
+    if (!hasLeftOverMarker(directory, recorded)) {
+      // Apache Kafka records its epoch only at a clean stop.
+      return seenByApache && !directory.hadCleanShutdown() ? -1 : directory.lastEpoch();
+    } else if (seenByApache) {
+      return seenEpoch;
+    } else if (recorded.own().number() >= 0) {
+      return recorded.own().number();
+    }
+    return Math.min(directory.lastEpoch(), seenEpoch); // The state file was deleted.
   }
 
   /**
@@ -164,7 +173,7 @@ public final class PreviousRun {
           assigned.stream().filter(id -> vouchesFor(id, image.cluster())).toList());
     }
     if (wasAhead) {
-      // The ISRs may be out of date, so the most complete log must lead.
+      // The ISRs may be out of date, so every replica must catch up.
       directories.online().forEach(directories::suspect);
     }
   }

@@ -29,6 +29,9 @@ public record BrokerRun(long number, Map<String, Entry> directories) {
     }
   }
 
+  /**
+   * The stored keys of an entry's two flags, {@code stand-in} and {@code awaited}, are released.
+   */
   public static BrokerRun of(Map<String, String> fields) {
     Map<String, Entry> directories = new TreeMap<>();
     for (String key : fields.keySet()) {

@@ -43,8 +43,10 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A <em>lost</em> log never stops the broker: its replica does not lead until it has copied the
- * log from a leader, or the operator has accepted the loss. A replica that must <em>catch up</em>
- * leads only if no other has more. Several accidents can apply at once, and their outcomes add up.
+ * log from a leader, or the operator has accepted the loss. Meanwhile it logs {@code LOG_LOST}, or
+ * {@code ONLY_LOG_LOST} if it is the only replica. A replica that must <em>catch up</em> may be
+ * elected, but first fetches what the other replicas have beyond its log. Several accidents can
+ * apply at once, and their outcomes add up.
  *
  * <p>The evidence is the {@link BrokerRun}, which the metadata and every directory record at each
  * start and clean stop. Run numbers only show which side is older; the contents show whether that
@@ -194,7 +196,12 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
   /**
    * The directories that are not as the last run left them. Those that are here go by their ids.
    */
-  private record Disks(List<Entry> missing, Set<String> restored, Set<String> returned) {}
+  private record Disks(List<Entry> missing, Set<String> restored, Set<String> returned) {
+    /** A disk that returns makes the one that stood in for it go missing, so those cancel out. */
+    boolean areStillAway() {
+      return missing.size() > returned.size();
+    }
+  }
 
   // A directory is restored from a backup.
 
@@ -244,7 +251,7 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
     return switch (directory) {
       case UNASSIGNED -> !disks.missing.isEmpty();
       // If the disks are back and it is not on them, it never had a log.
-      case OFFLINE -> replica.found == null && disks.missing.size() > disks.returned.size();
+      case OFFLINE -> replica.found == null && disks.areStillAway();
       default -> isMissing(directory);
     };
   }
@@ -266,18 +273,22 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
     return directories.stream().anyMatch(each -> each.id.equals(id) && each.own().number() >= 0);
   }
 
-  /**
-   * Returns where the replica was in the last run. ZooKeeper names no directories, but that run has
-   * noted whether it kept replicas offline, so that nothing was written to them.
-   */
+  /** Returns where the replica was in the last run. */
   private static String expectedDirectory(Replica replica, Disks disks) {
-    boolean wasOffline =
-        isReplicated(replica)
-            ? replica.found != null
-                && !replica.state.isLeader()
-                && disks.missing.stream().anyMatch(Entry::lackedInSyncLog)
-            : !disks.missing.isEmpty() && disks.missing.stream().allMatch(Entry::waitedForDisk);
-    return wasOffline ? OFFLINE : replica.assigned;
+    return wasKeptOffline(replica, disks) ? OFFLINE : replica.assigned;
+  }
+
+  /**
+   * Returns whether the last run has noted that it wrote nothing to a replica on the directories
+   * that are now missing. The metadata cannot always tell: ZooKeeper's names no directories.
+   */
+  private static boolean wasKeptOffline(Replica replica, Disks disks) {
+    if (!isReplicated(replica)) {
+      return !disks.missing.isEmpty() && disks.missing.stream().allMatch(Entry::waitedForDisk);
+    }
+    return replica.found != null
+        && !replica.state.isLeader()
+        && disks.missing.stream().anyMatch(Entry::lackedInSyncLog);
   }
 
   // The metadata is restored from a backup.
