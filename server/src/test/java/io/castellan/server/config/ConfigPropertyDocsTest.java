@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * resource files.
  */
 class ConfigPropertyDocsTest {
-  private static final Path PAGE = Path.of("..", "docs", "configuration-keys.md");
+  private static final Path PAGE = Path.of("..", "docs", "reference", "keys.md");
   private static final String UPDATE = "castellan.docs.update";
 
   private final StringBuilder page = new StringBuilder();
@@ -27,7 +27,7 @@ class ConfigPropertyDocsTest {
         """
         # Configuration keys
 
-        Generated from the `.keys` tables in the server's resources; see [Contributing](contributing.md#build-and-test).
+        Generated from the `.keys` tables in the server's resources; see [Contributing](../develop/contributing.md#build-and-test).
         [Configuration](configuration.md) describes the file syntax.
         """);
     section(

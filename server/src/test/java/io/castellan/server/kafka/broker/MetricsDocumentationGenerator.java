@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Generates {@code docs/metrics.md} from the metrics of running servers. */
+/** Generates {@code docs/reference/metrics.md} from the metrics of running servers. */
 final class MetricsDocumentationGenerator {
   private MetricsDocumentationGenerator() {}
 
@@ -121,7 +121,7 @@ final class MetricsDocumentationGenerator {
 
         These have the names and meanings of Apache ZooKeeper's metrics. `mntr` adds the prefix `zk_`, and shows a summary as `avg_`, `min_`,
         `max_`, `cnt_` and `sum_` values; an advanced summary also has `p50_`, `p95_`, `p99_` and `p999_`. The table is that of a standalone
-        server. [Ensemble members](monitoring.md#health-checks) have further gauges.
+        server. [Ensemble members](zookeeper.md#the-state-of-the-members) have further gauges.
 
         | Type | Metrics |
         |---|---|
