@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs a Kafka Connect worker in standalone mode. Runs Apache's tool; see docs/tools.md.
+# Runs a Kafka Connect worker in standalone mode. Runs Apache's tool; see docs/reference/tools.md.
 # shellcheck source-path=SCRIPTDIR source=../libexec/tools/launcher.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/tools/launcher.sh"
 run_connect_worker connect-standalone.sh connectStandalone "$@"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Lists, describes and deletes consumer groups, and resets their offsets. Runs Apache's tool; see docs/tools.md.
+# Lists, describes and deletes consumer groups, and resets their offsets. Runs Apache's tool; see docs/reference/tools.md.
 # shellcheck source-path=SCRIPTDIR source=../libexec/tools/launcher.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/tools/launcher.sh"
 run_kafka_tool kafka-consumer-groups.sh "$@"

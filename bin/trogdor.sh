@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Generates workloads and injects faults. Runs Apache's tool; see docs/tools.md.
+# Generates workloads and injects faults. Runs Apache's tool; see docs/reference/tools.md.
 usage="Usage: $0 agent|coordinator|client|agent-client [options]"
 case ${1:-help} in
   agent) class=agent.Agent ;;

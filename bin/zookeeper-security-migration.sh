@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sets or removes the ACLs on Kafka's znodes. Runs Apache's tool; see docs/tools.md.
+# Sets or removes the ACLs on Kafka's znodes. Runs Apache's tool; see docs/reference/tools.md.
 # shellcheck source-path=SCRIPTDIR source=../libexec/tools/launcher.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/tools/launcher.sh"
 run_kafka_tool zookeeper-security-migration.sh "$@"

@@ -1,5 +1,5 @@
 # The logging of Kafka Connect workers in the format of Kafka 4.
-# It applies once you edit it, or name it in KAFKA_LOG4J_OPTS. See docs/tools.md.
+# It applies once you edit it, or name it in KAFKA_LOG4J_OPTS. See docs/reference/tools.md.
 Configuration:
   Loggers:
     Root:

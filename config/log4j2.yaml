@@ -1,5 +1,5 @@
 # The servers' logging in the format of Kafka 4. Files roll at 100 MB, and ten of each are kept.
-# It applies once you edit it, or name it in KAFKA_LOG4J_OPTS. See docs/logging.md.
+# It applies once you edit it, or name it in KAFKA_LOG4J_OPTS. See docs/reference/logging.md.
 Configuration:
   Properties:
     Property:

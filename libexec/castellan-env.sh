@@ -206,7 +206,7 @@ find_rejected_flags() {
   { can_write_archive && mkdir -p "$castellan_cache" && printf '%s\n' "$rejected_flags" >"$1"; } 2>/dev/null || true
 }
 
-# Where the resources are unknown, the JVM is sized as for two cores and 4 GiB. docs/sizing.md explains the rules below.
+# Where the resources are unknown, the JVM is sized as for two cores and 4 GiB. docs/reference/memory.md explains the rules below.
 find_resources
 : "${available_cores:=2}" "${available_memory_mib:=4096}"
 
@@ -330,7 +330,9 @@ export MALLOC_ARENA_MAX
 # ---- Logging files and the class path --------------------------------------------------------------------------------
 
 # The checksums of the logging files in config/. Units name these files and recipes edit them; until then they do not apply.
-log_sample_checksums=" 49742486 2102923518 1870078942 3750174770 1738103344 "
+log_sample_checksums=" 2978084293 530232776 189808254 1673074554 4173740166 "
+# Those of releases 0.4 and 0.5. An upgrade may keep config/, and its samples must not begin to apply.
+log_sample_checksums+="49742486 2102923518 1870078942 3750174770 1738103344 "
 
 # find_log_samples FILE...: sets log_samples to those of the files that are unedited samples, with a colon on each side of each.
 find_log_samples() {

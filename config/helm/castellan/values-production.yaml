@@ -1,5 +1,5 @@
 # A secured cluster for production. Copy this file, and change the names that are marked. It needs cert-manager, the Prometheus Operator
-# and an ingress controller. docs/kubernetes-production.md has the commands, which also create its Secrets.
+# and an ingress controller. docs/guide/kubernetes.md has the commands, which also create its Secrets.
 
 # Three brokers, and three controllers of their own. Neither kraft nor replicaCount can be changed later.
 replicaCount: 3

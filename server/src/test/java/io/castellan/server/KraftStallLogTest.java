@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The log lines that docs/troubleshooting.md names for stuck partitions. */
+/** The log lines that docs/guide/repair-kafka.md names for stuck partitions. */
 @Timeout(60)
 @Tag("slow")
 class KraftStallLogTest {

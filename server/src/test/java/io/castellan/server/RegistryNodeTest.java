@@ -602,8 +602,8 @@ class RegistryNodeTest {
       assertEquals("[\"orders-value\"]", alice.get("/subjects"));
       assertEquals(403, alice.send("GET", "/schemas/ids/1", "").statusCode());
 
-      // The grant for imported files in docs/schema-registry.md. Apache Kafka 3.9 refuses the slash
-      // too.
+      // The grant for imported files in docs/reference/schema-registry.md. Apache Kafka 3.9 refuses
+      // the slash too.
       Function<String, Future<Void>> grant =
           prefix ->
               admin

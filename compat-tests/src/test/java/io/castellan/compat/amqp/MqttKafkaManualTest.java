@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Types the commands of docs/mqtt-kafka.md into a new installation. Only the ports differ. */
+/**
+ * Types the commands of docs/guide/mqtt-kafka.md into a new installation. Only the ports differ.
+ */
 @Tag("slow")
 class MqttKafkaManualTest {
   private final int offset = FreePorts.offset(1883, 2181, 5672, 8048, 8080, 9092, 15672, 15675);
@@ -35,7 +37,7 @@ class MqttKafkaManualTest {
       Files.copy(project.resolve(sample), home.resolve(sample));
     }
     String[] blocks =
-        Files.readString(project.resolve("docs/mqtt-kafka.md")).split("```\\w*\n", -1);
+        Files.readString(project.resolve("docs/guide/mqtt-kafka.md")).split("```\\w*\n", -1);
     List<String> commands = blocks[1].lines().toList();
     assertEquals(5, commands.size());
     try {

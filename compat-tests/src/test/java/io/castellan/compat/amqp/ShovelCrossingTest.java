@@ -34,7 +34,7 @@ class ShovelCrossingTest {
 
   @TempDir Path root;
 
-  /** The steps of docs/amqp-shovels.md. */
+  /** The steps of docs/guide/from-rabbitmq.md. */
   @Test
   void theWayBackToRabbitMq() throws Exception {
     AmqpNode castellan = Product.CASTELLAN.shared();

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Grows and replaces the chart's volumes, with the steps of docs/kubernetes.md. */
+/**
+ * Grows and replaces the chart's volumes, with the steps of docs/guide/kubernetes-operations.md.
+ */
 @OnKubernetes
 class KubeVolumesTest {
   private static final String SMALL =

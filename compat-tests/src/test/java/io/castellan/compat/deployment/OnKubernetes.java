@@ -27,7 +27,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
  *
  * <p>A method that returns an {@link ExternalCommand} has not run it. A test has kubectl and helm,
  * but no route to the pods, so its clients run in a {@link ClientPod}. It must change nothing
- * outside its namespace. docs/contributing.md lists the properties.
+ * outside its namespace. docs/develop/contributing.md lists the properties.
  */
 @Target(ElementType.TYPE)
 @Retention(RetentionPolicy.RUNTIME)

@@ -158,7 +158,7 @@ class ReleaseArchiveTest {
   @Test
   void startsAndStopsAllServersWithSampleConfigFiles() throws Exception {
     try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
-      for (String file : List.of("LICENSE", "conf/zoo_sample.cfg", "docs/installation.md")) {
+      for (String file : List.of("LICENSE", "conf/zoo_sample.cfg", "docs/guide/install.md")) {
         assertTrue(Files.isRegularFile(archive.home().resolve(file)), file);
       }
       assertFalse(Files.exists(archive.home().resolve("libexec/castellan-checkout.sh")));

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Follows "After the loss of a cluster" in docs/restoring.md. Connect copies a file to a topic, a
+ * Follows "Restore a lost cluster" in docs/guide/backup.md. Connect copies a file to a topic, a
  * Streams application counts its lines exactly once, and Connect copies the counts to another file.
  * Both log in over TLS as a user with ACLs. Any lost offset or state shows in that file.
  */

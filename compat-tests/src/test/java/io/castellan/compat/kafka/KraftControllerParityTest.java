@@ -85,7 +85,7 @@ class KraftControllerParityTest {
   }
 
   /**
-   * Replaces exactly those outcomes of Castellan's controller that docs/kraft.md lists as
+   * Replaces exactly those outcomes of Castellan's controller that docs/reference/kraft.md lists as
    * differences.
    */
   private static String withApachesOutcomes(String transcript) {

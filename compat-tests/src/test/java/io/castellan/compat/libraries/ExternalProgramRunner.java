@@ -73,7 +73,7 @@ public final class ExternalProgramRunner {
         Files.isExecutable(Path.of(GO))
             && Stream.of("Shopify/sarama", "segmentio/kafka-go", "xdg-go/scram")
                 .allMatch(library -> Files.exists(Path.of(GOPATH, "src/github.com", library))),
-        "Go or its Kafka clients are not installed (docs/contributing.md names Debian's packages)");
+        "Go or its Kafka clients are not installed (docs/develop/contributing.md names Debian's packages)");
     String program = directory.resolve("program").toString();
     // Optimizing and debug information would cost more time than the program runs.
     ProgramResult built =

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class PublicApiScanner {
   /**
    * Matches the class names of the public API's entry points. Keep in sync with "Public API" in
-   * docs/architecture.md.
+   * docs/develop/architecture.md.
    */
   private static final Pattern ENTRY_POINTS =
       Pattern.compile(

@@ -59,7 +59,7 @@ public final class KafkaExposure {
     }
     if (!remedies.isEmpty()) {
       log.warn(
-          "AMQP's permissions can be bypassed through Kafka: {}. To close this, {} (docs/amqp-streams.md)",
+          "AMQP's permissions can be bypassed through Kafka: {}. To close this, {} (docs/reference/streams.md#securing-kafka-beside-amqp)",
           String.join("; ", exposures),
           String.join("; ", remedies));
     }

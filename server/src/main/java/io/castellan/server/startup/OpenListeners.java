@@ -161,7 +161,7 @@ final class OpenListeners {
       warnings.add(
           names
               + " are open to the network without authentication. Require SASL or client"
-              + " certificates (docs/security.md), or bind them to 127.0.0.1 in "
+              + " certificates (docs/guide/security.md), or bind them to 127.0.0.1 in "
               + (forClients.get(0).listener().equals(CLIENT_PORT) ? "clientPortAddress and " : "")
               + "listeners");
     }

@@ -95,7 +95,7 @@ public final class SideDoors {
     }
     ZooCfg local = config.zooKeeper();
     String remedy =
-        "Log the brokers in to ZooKeeper and set zookeeper.set.acl=true (docs/security.md)";
+        "Log the brokers in to ZooKeeper and set zookeeper.set.acl=true (docs/guide/secure-zookeeper-mode.md)";
     if (local != null
         && isOnlyZooKeeper(local, broker)
         && !OpenListeners.hasOpenClientPort(local)) {
@@ -148,7 +148,7 @@ public final class SideDoors {
         found.add(
             "The controllers' listener "
                 + name
-                + " has no authentication, so anyone who reaches it can act as a broker. Use SASL or ssl.client.auth=required on every node (docs/kraft.md)");
+                + " has no authentication, so anyone who reaches it can act as a broker. Use SASL or ssl.client.auth=required on every node (docs/reference/kraft.md#security)");
       }
     }
   }

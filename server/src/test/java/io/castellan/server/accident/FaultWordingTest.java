@@ -27,9 +27,7 @@ class FaultWordingTest {
 
   @Test
   void manualExplainsEveryCode() throws IOException {
-    String manual =
-        Files.readString(Path.of("../docs/accidents.md"))
-            + Files.readString(Path.of("../docs/troubleshooting.md"));
+    String manual = Files.readString(Path.of("../docs/guide/symptoms.md"));
     Set<String> words = Set.copyOf(List.of(manual.split("\\W+")));
     assertEquals(
         List.of(),

@@ -165,6 +165,10 @@ class ClientToolLaunchersTest {
         lock, "jar " + "a".repeat(64) + " 1 g:reload4j:1\n", StandardOpenOption.APPEND);
     assertFalse(javaArguments(Map.of(), commandLine.split(" ")).toString().contains("" + sample));
 
+    // The sample of release 0.5 named another page.
+    Files.writeString(sample, text.replace("/reference/", "/"));
+    assertFalse(javaArguments(Map.of(), commandLine.split(" ")).toString().contains("" + sample));
+
     Files.writeString(sample, text.replaceAll("WARN|INFO", "DEBUG"));
 
     assertTrue(javaArguments(Map.of(), commandLine.split(" ")).toString().contains("" + sample));
@@ -255,7 +259,7 @@ class ClientToolLaunchersTest {
   @Test
   void everyListedClientToolHasScriptAndDocumentation() throws IOException {
     Path bin = ShellScriptRunner.projectBin();
-    String manual = Files.readString(bin.resolveSibling("docs/tools.md"));
+    String manual = Files.readString(bin.resolveSibling("docs/reference/tools.md"));
     Set<String> withoutDefault = new TreeSet<>();
     Set<String> withDefault = new TreeSet<>();
     for (String row : Files.readAllLines(bin.resolveSibling("libexec/tools/tools.txt"))) {

@@ -22,7 +22,7 @@ class RollingRestartDocsTest {
       """;
 
   private static String block(int index) throws IOException {
-    String manual = Files.readString(Path.of("../docs/clusters.md"));
+    String manual = Files.readString(Path.of("../docs/guide/restart.md"));
     return manual.substring(manual.indexOf("## Rolling restart"))
         .split("```(sh)?", -1)[2 * index + 1];
   }

@@ -107,7 +107,7 @@ final class ConfigTemplates {
             .map(voter -> voter.id() + "@" + voter.address(Port.CONTROLLER))
             .collect(Collectors.joining(","));
     return """
-        # Written by castellan init, and yours to edit. It holds passwords. See docs/security.md.
+        # Written by castellan init, and yours to edit. It holds passwords. See docs/guide/security.md.
         castellan.paths.relative.to.config=true
 
         cluster.id=%s
@@ -217,7 +217,7 @@ final class ConfigTemplates {
   private String amqp(PlannedNode node) {
     String loopback = node.host().equals("localhost") ? "127.0.0.1" : node.host();
     return """
-        # Written by castellan init, and yours to edit. It holds a password. See docs/security.md.
+        # Written by castellan init, and yours to edit. It holds a password. See docs/guide/security.md.
         %slisteners.tcp = none
         listeners.ssl.default = %s
         ssl_options.certfile = $(CASTELLAN_CONF_DIR)/node.pem

@@ -73,7 +73,9 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs three nodes from the files of {@code castellan init}, as docs/security.md describes. */
+/**
+ * Runs three nodes from the files of {@code castellan init}, as docs/guide/security.md describes.
+ */
 @Tag("slow")
 @EnabledOnOs(OS.LINUX)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

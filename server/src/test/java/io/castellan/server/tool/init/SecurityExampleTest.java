@@ -42,7 +42,7 @@ class SecurityExampleTest {
 
   @Test
   void theExampleClosesZooKeeperAndWithoutThatPartTheStartWarns() throws Exception {
-    String manual = Files.readString(Path.of("../docs/security.md"));
+    String manual = Files.readString(Path.of("../docs/guide/secure-zookeeper-mode.md"));
     List<String> blocks =
         Pattern.compile("(?s)```(?:properties|text)\n(.*?)```")
             .matcher(manual.substring(manual.indexOf("## Example")))

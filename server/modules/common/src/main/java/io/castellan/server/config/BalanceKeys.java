@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 /**
  * The dynamic broker configs in which {@code castellan rebalance} and {@code drain} record their
  * state. Each key states one fact and has the value {@code true}, because Apache Kafka stores
- * unknown keys but does not show their values. docs/balancing.md lists them.
+ * unknown keys but does not show their values. docs/develop/balancer.md lists them.
  */
 public final class BalanceKeys {
   /** Starts the keys of every version. */

@@ -250,7 +250,7 @@ public final class ConfluentRegistryKeys {
                 sourceOf.apply(key)
                     + ": this access control is not supported, and the registry would run without it. In a broker, the registry checks the"
                     + " users and ACLs of Kafka. First add its users to an advertised SASL listener, which Kafka's clients need"
-                    + " not use, and then remove this setting (docs/schema-registry.md#replacing-basic-authentication)."
+                    + " not use, and then remove this setting (docs/guide/schemas.md#replacing-basic-authentication)."
                     + " A standalone registry has only BASIC and client certificates");
           } else if (key.endsWith(".eligibility") && !value.equalsIgnoreCase("true")) {
             throw new ConfigException(

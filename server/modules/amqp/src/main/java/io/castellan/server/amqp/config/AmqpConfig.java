@@ -369,7 +369,7 @@ public final class AmqpConfig {
       if (Files.exists(dataDir.resolve(name))) {
         throw new ConfigException(
             dataDir
-                + " holds RabbitMQ's data, which Castellan cannot read. Set RABBITMQ_MNESIA_BASE to another directory, and import from the running RabbitMQ (docs/amqp.md)");
+                + " holds RabbitMQ's data, which Castellan cannot read. Set RABBITMQ_MNESIA_BASE to another directory, and import from the running RabbitMQ (docs/guide/from-rabbitmq.md)");
       }
     }
   }

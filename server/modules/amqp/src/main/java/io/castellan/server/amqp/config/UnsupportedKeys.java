@@ -56,7 +56,7 @@ final class UnsupportedKeys {
           "cluster_formation.k8s.*",
           "peer discovery does not use the Kubernetes API, as in RabbitMQ since 4.1",
           "log.* management.http_log_dir",
-          "Castellan logs as its own settings say (docs/monitoring.md)",
+          "Castellan logs as its own settings say (docs/reference/logging.md)",
           """
           cluster_partition_handling* cluster_keepalive_interval net_ticktime mirroring_* queue_master_locator
           queue_leader_locator quorum_queue.* cluster_formation.* distribution.* prevent_startup_if_node_was_reset

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Maps messages to records and back, so that a Kafka consumer sees text where there is a choice and
  * an AMQP consumer gets what was published. The mapping is a stored format, and is described in
- * docs/amqp-streams.md. Every record maps to a valid message, whoever wrote it.
+ * docs/reference/streams.md. Every record maps to a valid message, whoever wrote it.
  */
 final class RecordMapper {
   static final String OFFSET = "x-stream-offset";

@@ -83,7 +83,7 @@ record EnsembleSurvey(
                     + client.kafkaPath("/cluster/id")
                     + "."
                     + REMEDY
-                    + " A named ensemble gets the login in zookeeper.digest, or in the JAAS file of CASTELLAN_OPTS (docs/cli-health.md).");
+                    + " A named ensemble gets the login in zookeeper.digest, or in the JAAS file of CASTELLAN_OPTS (docs/reference/health.md).");
           } else if (!id.contains('"' + brokers.metadata().clusterId() + '"')) {
             throw OperationException.unavailable(
                 where
