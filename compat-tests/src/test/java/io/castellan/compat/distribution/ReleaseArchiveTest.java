@@ -24,6 +24,7 @@ import java.util.TreeSet;
 import java.util.jar.JarFile;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -81,8 +82,11 @@ class ReleaseArchiveTest {
   @Test
   void readmeAndManualLinkOnlyToShippedFiles() throws Exception {
     Path readme = home.resolve("README.md");
-    List<Path> pages = UnpackedReleaseArchive.list(home.resolve("docs"), "*.md");
-    pages.add(readme);
+    List<Path> pages =
+        new ArrayList<>(List.of(readme, home.resolve("CHANGELOG.md"), home.resolve("SECURITY.md")));
+    try (Stream<Path> files = Files.walk(home.resolve("docs"))) {
+      files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
+    }
     for (Path page : pages) {
       RELATIVE_LINK
           .matcher(Files.readString(page))

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * that this file does not match them.
  */
 class SourceTreeHygieneTest {
-  private static final Path ROOT = root();
+  static final Path ROOT = root();
   private static final Set<String> TOP_LEVEL =
       Set.of(
           "LICENSE",
@@ -236,13 +236,16 @@ class SourceTreeHygieneTest {
 
   private static boolean isText(Path file) {
     String name = String.valueOf(file.getFileName());
-    return name.matches(".*\\.(java|xml|sh|md|cfg|properties|keys|txt|json|html|js|css)")
+    return name.matches(".*\\.(java|xml|sh|md|cfg|properties|keys|txt|json|html|jte|js|css)")
+        || name.matches(".*\\.(conf|service|tpl|yaml|yml)")
         || relative(file).startsWith("bin")
         || relative(file).startsWith("libexec")
+        || relative(file).startsWith("config/docker/bin")
+        || relative(file).startsWith("server/src/dist")
         || relative(file).startsWith(".ci");
   }
 
-  private static String text(Path file) {
+  static String text(Path file) {
     try {
       return Files.readString(file);
     } catch (IOException e) {
@@ -250,7 +253,7 @@ class SourceTreeHygieneTest {
     }
   }
 
-  private static Path relative(Path file) {
+  static Path relative(Path file) {
     return ROOT.relativize(file);
   }
 
