@@ -70,12 +70,12 @@ class ManualLinksTest {
     assertEquals(List.of(), broken);
   }
 
+  /** The few pages beside the index only forward the readers of installed config files. */
   @Test
   void indexListsEveryPage() {
     List<Path> pages =
         FILES.stream()
-            .filter(
-                file -> isPage(file) && relative(file).startsWith("docs") && !file.equals(INDEX))
+            .filter(file -> isPage(file) && relative(file).toString().matches("docs/.+/.+"))
             .toList();
     List<Path> listed =
         find(RELATIVE_LINK, prose(INDEX)).stream().map(INDEX::resolveSibling).toList();
