@@ -1,6 +1,7 @@
 package io.castellan.testing;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -97,7 +98,7 @@ public enum HarmlessOperation {
         }
         subject.stop();
         if (this == FIXTURE_PUT_BACK) {
-          backUp(volumes, "[^.].*");
+          backUpHiddenFiles(volumes);
         }
         forget.run();
       }
@@ -141,6 +142,16 @@ public enum HarmlessOperation {
   private static void backUp(List<Path> volumes, String skipped) throws IOException {
     for (Path volume : volumes) {
       copy(volume, Path.of(""), skipped);
+    }
+  }
+
+  private static void backUpHiddenFiles(List<Path> volumes) throws IOException {
+    for (Path volume : volumes) {
+      try (DirectoryStream<Path> hidden = Files.newDirectoryStream(volume, ".*")) {
+        for (Path file : hidden) {
+          copy(volume, volume.relativize(file), "");
+        }
+      }
     }
   }
 

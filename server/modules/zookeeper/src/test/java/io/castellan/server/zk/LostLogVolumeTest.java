@@ -105,14 +105,14 @@ class LostLogVolumeTest {
       Map<Long, byte[]> states = new HashMap<>();
       for (long id : followers) {
         ensemble.create(id, "/through" + id);
-        Path state = ensemble.dataDir(id).resolve("version-2/" + StateFile.NAME);
+        Path files = ensemble.dataDir(id).resolve("version-2");
         Await.until(
             "an open log",
             () -> {
-              StateFile read = StateFile.read(state.getParent());
+              StateFile read = StateFile.read(files);
               return read.has("log.reached") && !read.has("log.closed");
             });
-        states.put(id, Files.readAllBytes(state));
+        states.put(id, Files.readAllBytes(files.resolve(StateFile.NAME)));
       }
       for (long id : followers) {
         ensemble.stop(id);
