@@ -479,6 +479,18 @@
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
       </dependency>
+      <!-- A Java agent for Strimzi's metricsConfig. The jar contains its dependencies. Later releases are not on Maven Central. -->
+      <dependency>
+        <groupId>io.prometheus.jmx</groupId>
+        <artifactId>jmx_prometheus_javaagent</artifactId>
+        <version>1.0.1</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
       <!-- Downloads Apache's client tools with the user's Maven settings. Only `castellan tools` loads it, never the server. -->
       <dependency>
         <groupId>eu.maveniverse.maven.mima</groupId>

@@ -79,6 +79,12 @@
       <artifactId>standalone-static</artifactId>
       <scope>provided</scope>
     </dependency>
+    <!-- Likewise. Only -javaagent loads it. -->
+    <dependency>
+      <groupId>io.prometheus.jmx</groupId>
+      <artifactId>jmx_prometheus_javaagent</artifactId>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>io.castellan</groupId>
       <artifactId>castellan-common</artifactId>
@@ -232,7 +238,19 @@
             </goals>
             <configuration>
               <includeScope>provided</includeScope>
+              <excludeGroupIds>io.prometheus.jmx</excludeGroupIds>
               <outputDirectory>${project.build.directory}/resolver-lib</outputDirectory>
+            </configuration>
+          </execution>
+          <execution>
+            <id>agents-lib</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <includeGroupIds>io.prometheus.jmx</includeGroupIds>
+              <outputDirectory>${project.build.directory}/agents-lib</outputDirectory>
             </configuration>
           </execution>
         </executions>
@@ -268,7 +286,7 @@
       <id>ci</id>
       <properties>
         <!-- No other module is built beside this one. -->
-        <forkCount>4</forkCount>
+        <forkCount>5</forkCount>
         <kraft.tests.phase>test</kraft.tests.phase>
       </properties>
     </profile>

@@ -84,6 +84,14 @@
     </fileSet>
     <fileSet>
       <directory>${project.basedir}/src/dist</directory>
+      <outputDirectory>lib/agents</outputDirectory>
+      <excludes>
+        <exclude>*/**</exclude>
+      </excludes>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <directory>${project.basedir}/src/dist</directory>
       <outputDirectory>libs</outputDirectory>
       <excludes>
         <exclude>*/**</exclude>
@@ -143,6 +151,19 @@
       <outputDirectory>lib/resolver</outputDirectory>
       <scope>provided</scope>
       <useProjectArtifact>false</useProjectArtifact>
+      <excludes>
+        <exclude>io.prometheus.jmx:*</exclude>
+      </excludes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </dependencySet>
+    <dependencySet>
+      <outputDirectory>lib/agents</outputDirectory>
+      <scope>provided</scope>
+      <useProjectArtifact>false</useProjectArtifact>
+      <includes>
+        <include>io.prometheus.jmx:*</include>
+      </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </dependencySet>

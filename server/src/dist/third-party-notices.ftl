@@ -1,6 +1,6 @@
 Third-party notices
 
-Castellan ships the following libraries, unmodified, in lib/ and lib/resolver/. Each remains under its own license. The
+Castellan ships the following libraries, unmodified, in lib/ and below it. Each remains under its own license. The
 texts are in licenses/, in a file named after the group, and the notices in NOTICE. Source code is available from each project's
 site, and from Maven repositories under the coordinates below. Where several licenses are listed, see the project's terms
 for how they apply.

@@ -84,7 +84,7 @@ final class GatherLicenses {
       }
       String[] id = library.split(":", -1);
       Map<String, String> texts = new TreeMap<>();
-      for (String directory : List.of("lib", "resolver-lib")) {
+      for (String directory : List.of("lib", "resolver-lib", "agents-lib")) {
         for (Path jar : list(target.resolve(directory), id[1] + "-" + id[2] + "{,-*}.jar")) {
           texts.putAll(read(jar, LEGAL_FILE));
         }

@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.ServiceLoader;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * Resolves {@code ${name:path:key}} and {@code ${name:key}} references in server.properties and
  * dynamic configs (KIP-226) for the providers listed in {@code config.providers}, as Apache Kafka
  * does since 2.3 (KIP-421). Supports the three built-in providers: properties file, directory with
- * one file per key (KIP-632) and environment variables (KIP-887).
+ * one file per key (KIP-632) and environment variables (KIP-887). Strimzi's provider for Kubernetes
+ * Secrets is built in too, but only for files.
  *
  * <p>Apache Kafka leaves an unresolved reference in place, so the reference text itself could
  * become a password. Castellan refuses to start instead.
@@ -35,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigProviderResolver {
   private static final String PROVIDERS_KEY = "config.providers";
   private static final String PROVIDER_PACKAGE = "org.apache.kafka.common.config.provider.";
+  private static final String SECRET_PROVIDER = "io.strimzi.kafka.KubernetesSecretConfigProvider";
 
   /**
    * System property that lists the allowed provider classes. If unset, all are allowed, as in
@@ -51,11 +54,24 @@ public final class ConfigProviderResolver {
       Pattern.compile("\\$\\{(?<name>[^}:]*):(?:(?<path>[^}:]*):)?(?<key>[^}]*)}");
 
   /** A config provider that is listed in {@code config.providers}. */
-  private interface Provider {
+  public interface Provider {
     /**
      * Returns the value that this config provider has for a path and key, or null if it has none.
      */
     @Nullable String find(String path, String key) throws IOException;
+  }
+
+  /**
+   * Creates the provider for Kubernetes Secrets. It is a service, because it needs the HTTP client,
+   * which depends on this package.
+   */
+  public interface SecretProviderFactory {
+    /**
+     * Returns a provider that reads each Secret at most once.
+     *
+     * @param separator joins the values of several keys
+     */
+    Provider create(String separator, Map<String, String> environment);
   }
 
   /**
@@ -65,12 +81,16 @@ public final class ConfigProviderResolver {
   private final Function<String, @Nullable String> entries;
 
   private final Map<String, String> environment;
+  private final boolean isDynamic;
   private final List<String> names;
   private final Map<String, Provider> providers = new LinkedHashMap<>();
 
   private ConfigProviderResolver(
-      Function<String, @Nullable String> entries, Map<String, String> environment) {
+      Function<String, @Nullable String> entries,
+      Map<String, String> environment,
+      boolean isDynamic) {
     this.entries = entries;
+    this.isDynamic = isDynamic;
     this.environment = environment;
     this.names = list(entries.apply(PROVIDERS_KEY));
   }
@@ -82,7 +102,7 @@ public final class ConfigProviderResolver {
    * @throws ConfigException naming the key whose reference cannot be resolved
    */
   static Map<String, String> resolve(Map<String, String> entries, Map<String, String> environment) {
-    ConfigProviderResolver providers = new ConfigProviderResolver(entries::get, environment);
+    ConfigProviderResolver providers = new ConfigProviderResolver(entries::get, environment, false);
     if (providers.names.isEmpty()) {
       return entries;
     }
@@ -108,7 +128,8 @@ public final class ConfigProviderResolver {
             restricted && isProviderDefinitionKey(name)
                 ? staticValue(staticConfig, name)
                 : stored.getOrDefault(name, staticConfig.get(name)),
-        System.getenv());
+        System.getenv(),
+        true);
   }
 
   private static boolean isRestrictionKey(String key) {
@@ -220,16 +241,34 @@ public final class ConfigProviderResolver {
       case PROVIDER_PACKAGE + "FileConfigProvider" -> fileProvider(allowedPaths(name));
       case PROVIDER_PACKAGE + "DirectoryConfigProvider" -> directoryProvider(allowedPaths(name));
       case PROVIDER_PACKAGE + "EnvVarConfigProvider" -> envVarProvider(name);
+      case SECRET_PROVIDER -> secretProvider(name);
       default ->
           throw new ConfigException(
-              classKey
-                  + ": "
-                  + (type.isEmpty() ? "not set" : type + " is not supported")
-                  + ". Castellan cannot load custom config providers; use FileConfigProvider,"
-                  + " DirectoryConfigProvider or EnvVarConfigProvider from "
-                  + PROVIDER_PACKAGE
-                  + "*");
+                  classKey
+                      + ": "
+                      + (type.isEmpty() ? "not set" : type + " is not supported")
+                      + ". Castellan cannot load custom config providers; use FileConfigProvider,"
+                      + " DirectoryConfigProvider or EnvVarConfigProvider from "
+                      + PROVIDER_PACKAGE
+                      + "*, or "
+                      + SECRET_PROVIDER)
+              .forPlugin(classKey);
     };
+  }
+
+  /** The node may read its own private key, which a client must not obtain through its configs. */
+  private Provider secretProvider(String name) {
+    if (isDynamic) {
+      throw new ConfigException(
+          "The config provider "
+              + name
+              + " reads Kubernetes Secrets, so only server.properties may refer to it");
+    }
+    String separator = entries.apply(PROVIDERS_KEY + "." + name + ".param.separator");
+    return ServiceLoader.load(SecretProviderFactory.class, getClass().getClassLoader())
+        .findFirst()
+        .orElseThrow()
+        .create(separator == null ? "\n" : separator, environment);
   }
 
   private static Provider fileProvider(List<Path> allowed) {

@@ -48,13 +48,14 @@ public final class UnsupportedPluginCheck {
                   && !text.isBlank()
                   && !BUILT_IN_CLASSES.contains(text.trim())) {
                 throw new ConfigException(
-                    name
-                        + ": "
-                        + text
-                        + " is not supported. Castellan cannot load Apache Kafka plugins, and"
-                        + " ignoring this one would "
-                        + consequence
-                        + ". Remove the key to run without it");
+                        name
+                            + ": "
+                            + text
+                            + " is not supported. Castellan cannot load Apache Kafka plugins, and"
+                            + " ignoring this one would "
+                            + consequence
+                            + ". Remove the key to run without it")
+                    .forPlugin(name);
               }
             });
   }
