@@ -1,7 +1,7 @@
 name: CI
 
 # A push runs .ci/run, and a pull request the part that it can affect.
-# The schedule and a manual start run the full matrix, in parts, and the Helm chart on kind.
+# The schedule and a manual start run the full matrix, in parts, and the Helm chart and Strimzi on kind.
 on:
   push:
     branches: [main]
@@ -93,6 +93,13 @@ jobs:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     # This runner has Docker, kind, kubectl, Helm and Maven.
     runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        # Without a release of the operator, .ci/kind tests the chart.
+        strimzi: ['', '1.2.0']
+    env:
+      STRIMZI_VERSION: ${{ matrix.strimzi }}
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
@@ -109,7 +116,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: failure() || cancelled()
         with:
-          name: test-reports-kind
+          name: test-reports-kind${{ matrix.strimzi }}
           path: |
             compat-tests/target/kube
             compat-tests/target/surefire-reports

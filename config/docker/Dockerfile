@@ -3,6 +3,7 @@
 # With --target slim, it lacks Apache's client tools and the parts of Java that Castellan does not use.
 # With --target rabbitmq, it runs rabbitmq-server and replaces rabbitmq:management.
 # With --target zookeeper, it replaces the official ZooKeeper image.
+# With --target strimzi, it has the user of Strimzi's Kafka image.
 
 # Debian or Ubuntu images. Java and Maven are installed unless the image already has them.
 ARG BASE_IMAGE=docker.io/library/debian:bookworm-slim
@@ -71,6 +72,11 @@ WORKDIR /opt/zookeeper
 VOLUME /data
 EXPOSE 2181 2888 3888 8080
 CMD ["zkServer.sh", "start-foreground"]
+
+# On a volume that ignores fsGroup, only this user can write the files that Strimzi's image has left.
+FROM installed AS strimzi
+USER 1001:0
+WORKDIR /opt/kafka
 
 FROM installed
 # Numeric, so that Kubernetes can verify runAsNonRoot.

@@ -31,6 +31,9 @@ ln -s "$home/bin" /opt/bitnami/zookeeper/bin
 install -d -o castellan -g root -m 775 /opt/kafka /opt/bitnami/kafka/config /etc/kafka /etc/kafka/{docker,secrets} /etc/confluent/docker \
   /etc/schema-registry /etc/schema-registry/secrets
 ln -s "$home"/* /opt/kafka/
+for name in run liveness readiness; do
+  ln -s "$home/docker/castellan-strimzi" "/opt/kafka/kafka_$name.sh"
+done
 
 for link in /etc/{kafka,confluent}/docker/{run,launch} /usr/bin/start-kafka.sh /opt/bitnami/scripts/{kafka,zookeeper}/run.sh /run.sh; do
   ln -s "$home/docker/castellan-docker-run" "$link"

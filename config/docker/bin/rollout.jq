@@ -21,16 +21,11 @@ def pod($revision):
       deleted: (if .deletionTimestamp then (.deletionTimestamp | fromdate) - .deletionGracePeriodSeconds else null end)
     };
 
-# Whether one command has deleted this peer and $self. A peer that was down has been created again by now, and one that was already
-# waiting keeps its earlier time.
-def deleted_with($self): ((.deleted // .created) - $self.deleted | fabs) <= 5 or (.ready and .deleted and .deleted < $self.deleted);
-
 # Selects the peers that a rollout cannot reach, because it is waiting for them.
 def stranded($self):
   # A revision that may be bad is not spread.
   if any(.updated and (.ready | not)) then []
-  # A repair right after a deletion would look like one command.
-  elif $self.deleted then (if any($self, .[]; .deleted and .deleted > $now - 10) then [] else map(select(.since <= $now - 20)) end)
+  elif $self.deleted then map(select(.since <= $now - 20))
   elif $self.updated and all(.ready | not) then map(select(.since <= $self.created))
   else []
   end
@@ -47,8 +42,9 @@ def needed_for($self; $replicas):
 .[0] as $set
 | .[1] as $lock
 | (last.kind == "StatefulSet") as $recreated
-| ($set.spec and ($name | ordinal) >= $set.spec.replicas) as $removed
-| if $removed then "all_stop=true" else
+# Deleted in the foreground, as by Argo CD, a StatefulSet remains until its pods are gone.
+| ($set.metadata.deletionTimestamp and any($set.metadata.finalizers[]?; . == "foregroundDeletion")) as $deleted
+| if $deleted or ($set.spec and ($name | ordinal) >= $set.spec.replicas) then "removed=true" else
     select(all(.kind != "Status" or .code == 404))
     | map(select(.kind == "Pod") | pod($set.status.updateRevision? // null)) # The status of an error is a string.
     | (map(select(.name == $name)) | first) as $self
@@ -56,14 +52,12 @@ def needed_for($self; $replicas):
     # A StatefulSet that was deleted without its pods is about to be created again.
     | select($set.spec or ($self.owned == false or $recreated | not))
     | ($set.spec.updateStrategy | if .type == "RollingUpdate" then .rollingUpdate.partition // 0 else infinite end) as $partition
-    # A broker beside dedicated controllers can serve alone, so peers that are only missing or new prove nothing.
-    | ($voters == 0 and $set.spec.replicas > 1 and all(.deleted | not)) as $serves_alone
 
     # The container stops although its pod is not being deleted, as after a failed liveness probe, or the pod was deleted by force.
     | @sh "unplanned=\($self.deleted == null) uid=\($self.uid) grace=\($self.grace // 0)",
-      @sh "all_stop=\($self.deleted != null and all(deleted_with($self)) and ($serves_alone | not))",
+      @sh "removed=\($set.spec == null)",
       @sh "peers_ready=\(all(.ready)) needed_for=\(needed_for($self; $set.spec.replicas))",
-      # While this pod serves, the others may be voting. Deleted together, they would stop together.
+      # While this pod serves, the others may be voting, so they are replaced one by one.
       @sh "repairs=(\(stranded($self) | map(select(.name | ordinal >= $partition) | .id) | if $self.ready then .[:1] else . end))",
       # The lock is free once its holder is gone.
       @sh "holder=\(map(select(.id == $lock.data.pod) | .name) | first // "") held_since=\($lock.data.time | tonumber? // 0 | floor)",

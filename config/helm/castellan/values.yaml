@@ -221,7 +221,10 @@ persistence:
   size: 20Gi
   zookeeperSize: 2Gi
   metadataSize: 4Gi
-  # The hook that grows the volumes. While it runs, it has a Role for the release's claims and StatefulSets.
+  # A StatefulSet keeps the sizes with which it was created, and Helm looks them up. With Argo CD or "helm template", name a volume's
+  # first size here when you raise it. The keys are data, zookeeper, metadata, and controller for dedicated controllers.
+  # initialSizes: {data: 20Gi}
+  # The hook that grows the volumes. While it runs, it has a Role with which it reads the release's StatefulSets and patches their claims.
   resize:
     # The default is rollout.rbac.
     enabled: null
@@ -242,8 +245,9 @@ minReadySeconds: 30
 # How long a server may take to shut down, after it has waited for its turn.
 terminationGracePeriodSeconds: 120
 rollout:
-  # How long a pod that is updated, evicted or deleted keeps serving while the cluster cannot do without it. 0 stops it at once.
-  waitSeconds: 86400
+  # How long a pod that is updated, evicted or deleted keeps serving while the cluster cannot do without it. Then it stops
+  # anyway, and 0 stops it at once. With terminationGracePeriodSeconds, keep it well below the time that your nodes get to drain.
+  waitSeconds: 600
   # Creates a Role with which the pods read and delete each other. Without it they do not take turns, or replace a broken pod first.
   rbac: true
   # An upgrade restarts no pod, and each is updated when you delete it.

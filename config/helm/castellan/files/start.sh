@@ -216,4 +216,6 @@ if command -v castellan-rollout >/dev/null; then # Images up to 0.4 lack it.
   echo $$ >"${TMPDIR:-/tmp}/server.pid"
   (castellan-rollout start &)
 fi
+# A new claim has the size of its template, which dates from the installation.
+[ ! -e $CHART/resize.sh ] || (CASTELLAN_ACCOUNT_DIR=$SECRETS/rollout bash $CHART/resize.sh "$(<$CHART/resize.jq)" "$(<$CHART/volumes.json)" &)
 exec castellan-entrypoint castellan run --from-env

@@ -145,7 +145,7 @@ initLimit: 10
 syncLimit: 5
 autopurge.snapRetainCount: 3
 autopurge.purgeInterval: 1
-4lw.commands.whitelist: srvr,ruok,mntr
+4lw.commands.whitelist: srvr,ruok,mntr,link
 {{- end -}}
 
 {{/* The keys of rabbitmq.conf that follow from the chart's values, as YAML. "amqp.config" cannot set them. */}}

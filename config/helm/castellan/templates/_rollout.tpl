@@ -4,7 +4,7 @@
 {{- end -}}
 
 {{- define "castellan.stopWaitSeconds" -}}
-{{ dig "rollout" "waitSeconds" 86400 .Values.AsMap | int }}
+{{ dig "rollout" "waitSeconds" 600 .Values.AsMap | int }}
 {{- end -}}
 
 {{- define "castellan.updateStrategy" -}}

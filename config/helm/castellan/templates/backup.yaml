@@ -88,6 +88,8 @@ kind: PersistentVolumeClaim
   annotations:
     helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: Delete=false,Prune=false
+    kustomize.toolkit.fluxcd.io/prune: disabled
+    kapp.k14s.io/delete-strategy: orphan
 spec:
   accessModes: {{ $persistence.accessModes | default (list "ReadWriteOnce") | toJson }}
   {{- with $persistence.storageClass | default .Values.persistence.storageClass }}

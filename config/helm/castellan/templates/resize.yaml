@@ -1,16 +1,10 @@
-{{- /*
-Runs castellan-resize, which grows the claims and makes way for a StatefulSet with other claim templates. Keeping the installed templates
-would spare that, but it needs "lookup", and a volume that is replaced later would come back too small for its replicas.
-A rollback does not render again, so every revision has a hook that makes way for its own templates.
-*/ -}}
+{{- /* Runs resize.sh before an upgrade. A rollback needs no hook, because all revisions have the same claim templates. */ -}}
 {{- $found := include "castellan.forEachSet" (list . "castellan.compareVolumes") -}}
-{{- if include "castellan.resizes" . -}}
+{{- if and (trim $found) (include "castellan.resizes" .) -}}
 {{- $name := printf "%s-resize" (include "castellan.fullname" .) -}}
-{{- $sets := include "castellan.forEachSet" (list . "castellan.wantedVolumes") | fromYamlArray -}}
-{{- $hooks := dict "rollback" "pre-rollback" -}}
-{{- if trim $found }}{{ $_ := set $hooks "upgrade" (ternary "pre-install,pre-upgrade" "pre-upgrade" (contains "behind" $found)) }}{{ end -}}
+{{- $hook := ternary "pre-install,pre-upgrade" "pre-upgrade" (contains "behind" $found) -}}
 {{- /* The weights put this after the hooks that may refuse the change. */ -}}
-{{- $annotations := dict "helm.sh/hook" (values $hooks | sortAlpha | join ",") "helm.sh/hook-weight" "90" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed" -}}
+{{- $annotations := dict "helm.sh/hook" $hook "helm.sh/hook-weight" "90" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed" -}}
 {{- $metadata := printf "%s\n  annotations:%s" (include "castellan.metadata" (list . $name)) (toYaml $annotations | nindent 4) -}}
 apiVersion: v1
 kind: ServiceAccount
@@ -28,19 +22,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ $metadata }}
 rules:
-  - {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], verbs: [delete], resourceNames: [{{ $name }}]}
-  {{- range $set := $sets }}
-  - {apiGroups: [apps], resources: [statefulsets], verbs: [get, delete], resourceNames: [{{ .name | quote }}]}
-  - apiGroups: [""]
-    resources: [persistentvolumeclaims]
-    verbs: [get, patch]
-    resourceNames:
-      {{- range $volume, $_ := .claims }}
-      {{- range until (int $set.replicas) }}
-      - {{ $volume }}-{{ $set.name }}-{{ . }}
-      {{- end }}
-      {{- end }}
-  {{- end }}
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: {{ include "castellan.statefulSets" . | fromYaml | keys | sortAlpha | toJson }}}
+  {{- include "castellan.forEachSet" (list . "castellan.resizeRules") | trim | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -48,12 +31,10 @@ kind: RoleBinding
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
   - {kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }}}
-{{- range $event, $hook := $hooks }}
-{{- $args := list "bash" "-c" ($.Files.Get "files/resize.sh") "resize" $event $name }}
-{{- range $sets }}{{ $args = append $args (toJson .) }}{{ end }}
-{{- $resources := ($.Values.persistence.resize).resources | default (fromYaml "{requests: {cpu: 10m, memory: 64Mi}, limits: {cpu: 1, memory: 256Mi}}") }}
+{{- $args := list "bash" "-c" (.Files.Get "files/resize.sh") "resize" (.Files.Get "files/resize.jq") (include "castellan.forEachSet" (list . "castellan.wantedVolumes") | trim) }}
+{{- $resources := (.Values.persistence.resize).resources | default (fromYaml "{requests: {cpu: 10m, memory: 64Mi}, limits: {cpu: 1, memory: 256Mi}}") }}
 {{- $container := dict "args" $args "resources" $resources }}
-{{- if and (eq $event "upgrade") (contains "raised" $found) }}
+{{- if contains "raised" $found }}
 {{- $_ := set $container "env" (list (dict "name" "RESIZE_NEEDED" "value" "true")) }}
 {{- end }}
 {{- /* With these listed, the pod waits until Kubernetes has filled the Secret. */}}
@@ -63,7 +44,7 @@ subjects:
 ---
 apiVersion: batch/v1
 kind: Job
-{{ include "castellan.metadata" (list $ (ternary $name (print (include "castellan.fullname" $) "-rollback") (eq $event "upgrade"))) }}
+{{ include "castellan.metadata" (list . $name) }}
   annotations:
     helm.sh/hook: {{ $hook }}
     helm.sh/hook-weight: "91"
@@ -74,6 +55,5 @@ spec:
   activeDeadlineSeconds: 280
   ttlSecondsAfterFinished: 3600
   template:
-    {{- include "castellan.clientPod" (dict "root" $ "role" "resize" "optional" true "container" $container "volumes" $volumes) | nindent 4 }}
-{{- end }}
+    {{- include "castellan.clientPod" (dict "root" . "role" "resize" "optional" true "container" $container "volumes" $volumes) | nindent 4 }}
 {{- end }}

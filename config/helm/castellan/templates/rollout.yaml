@@ -19,6 +19,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 {{ include "castellan.metadata" (list . $name) }}
 rules:
+  - {apiGroups: [""], resources: [namespaces], verbs: [get], resourceNames: [{{ .Release.Namespace | quote }}]}
   {{- range $set, $replicas := $sets }}
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ $set }}]}
   - {apiGroups: [""], resources: [configmaps], verbs: [get, patch], resourceNames: [{{ $set }}-stopping]}
@@ -29,6 +30,9 @@ rules:
       {{- range until (int $replicas) }}
       - {{ $set }}-{{ . }}
       {{- end }}
+  {{- end }}
+  {{- if include "castellan.podsResize" . }}
+  {{- include "castellan.forEachSet" (list . "castellan.resizeRules") | trim | nindent 2 }}
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

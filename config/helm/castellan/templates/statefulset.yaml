@@ -19,6 +19,13 @@
 apiVersion: apps/v1
 kind: StatefulSet
 {{ include "castellan.metadata" (list . .Set.name) }}
+  {{- with $claims }}
+  # The next upgrade compares its sizes with these.
+  annotations:
+    {{- range $volume, $claim := . }}
+    castellan.io/{{ $volume }}-size: {{ $claim.size | quote }}
+    {{- end }}
+  {{- end }}
 spec:
   replicas: {{ .Set.replicas }}
   serviceName: {{ .Set.name }}-headless
@@ -41,7 +48,8 @@ spec:
         {{- with .Values.podLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- $annotations := deepCopy .Values.podAnnotations }}
+      {{- /* Argo CD takes a pod with the release's label for its own whenever the StatefulSet is missing. */}}
+      {{- $annotations := merge (deepCopy .Values.podAnnotations) (dict "argocd.argoproj.io/sync-options" "Prune=false") }}
       {{- $_ := set $annotations "checksum/start-script" (.Files.Get "files/start.sh" | sha256sum) }}
       {{- if include "castellan.amqpPorts" . }}
       {{- $_ := set $annotations "checksum/amqp" (include "castellan.amqpFiles" . | sha256sum) }}
@@ -216,7 +224,7 @@ spec:
         {{- end }}
         resources:
           requests:
-            storage: {{ $claim.size | quote }}
+            storage: {{ $claim.initial | quote }}
     {{- end }}
   {{- end }}
 {{- end }}

@@ -3,6 +3,7 @@ package io.castellan.compat.deployment;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
 import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,6 +77,20 @@ class ChartStartScriptTest {
         zooKeeper.contains(ZOOKEEPER + ",castellan-1.headless:2888:3888:observer::2\n"), zooKeeper);
     assertTrue(kraft.contains("KAFKA_PROCESS_ROLES=broker\n"), kraft);
     assertTrue(kraft.contains("KAFKA_LISTENERS=CLIENT://:9092\n"), kraft);
+  }
+
+  @Test
+  void podGrowsItsClaimsWithItsOwnToken() throws IOException {
+    write("etc/castellan/chart/resize.sh", "echo $CASTELLAN_ACCOUNT_DIR $1 $2 >arguments");
+    write("etc/castellan/chart/resize.jq", "program");
+    write("etc/castellan/chart/volumes.json", "sets");
+    Path arguments = write("arguments", "");
+
+    start(KRAFT).output();
+
+    Await.until(
+        "resize.sh to run",
+        () -> Files.readString(arguments).equals("./etc/castellan/rollout program sets\n"));
   }
 
   @Test

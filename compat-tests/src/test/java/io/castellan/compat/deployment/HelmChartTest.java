@@ -374,6 +374,38 @@ class HelmChartTest {
     return spec;
   }
 
+  /** Karpenter bypasses the disruption budget if a node has less time left than a pod needs. */
+  @Test
+  void podsWaitForMinutesAndTheNotesWarnOfADay(@TempDir Path directory) throws IOException {
+    ExternalCommand.of("cp", "-r", RenderedHelmChart.DIRECTORY + "/.", directory.toString())
+        .output();
+    Files.writeString(
+        directory.resolve("templates/notes.yaml"),
+        """
+        kind: Notes
+        metadata: {name: notes}
+        text: {{ include "castellan/templates/NOTES.txt" . | quote }}
+        """);
+    String warning = "--set rollout.waitSeconds=600";
+
+    for (String values : List.of("{}", "rollout: null")) {
+      RenderedHelmChart chart = RenderedHelmChart.of(directory, values);
+      assertEquals("720", chart.podSpec().get("terminationGracePeriodSeconds").text());
+      assertFalse(chart.named("Notes", "notes").text().contains(warning));
+    }
+    RenderedHelmChart day = RenderedHelmChart.of(directory, "rollout: {waitSeconds: 86400}");
+    assertEquals("86520", day.podSpec().get("terminationGracePeriodSeconds").text());
+    assertTrue(day.named("Notes", "notes").text().contains(warning));
+  }
+
+  /** With --reuse-values, the way back meets this chart's defaults. */
+  @Test
+  void lastReleaseAcceptsTheDefaults(@TempDir Path directory) throws IOException {
+    RenderedHelmChart.of(
+        RenderedHelmChart.export(ReleasedCastellanBuild.LAST, directory),
+        Files.readString(RenderedHelmChart.DIRECTORY.resolve("values.yaml")));
+  }
+
   @Test
   void readinessProbeWaitsForTheIsrs() {
     assertEquals(

@@ -37,6 +37,13 @@ class HelmJobsTest {
     assertEquals(off.statefulSetSpec(), chart.statefulSetSpec());
     assertEquals(List.of(), off.all("CronJob"));
     assertEquals(List.of(), off.all("Pod"));
+    assertEquals(
+        Map.of(
+            "helm.sh/resource-policy", "keep",
+            "argocd.argoproj.io/sync-options", "Delete=false,Prune=false",
+            "kustomize.toolkit.fluxcd.io/prune", "disabled",
+            "kapp.k14s.io/delete-strategy", "orphan"),
+        chart.all("PersistentVolumeClaim").get(0).get("metadata", "annotations").value());
     YamlNode topic = file(chart).get("topics").items().get(0);
     assertEquals("007", topic.get("name").value());
     assertEquals("2592000000", topic.get("config", "retention.ms").text());

@@ -133,7 +133,10 @@ class HelmProductionTest {
           dashboard: {enabled: true}
         """;
 
-    assertEquals(RenderedHelmChart.of(values), RenderedHelmChart.of(chart, values));
+    // The chart cannot tell this default from a value that the user has set.
+    String kept = release == ReleasedCastellanBuild.FIFTH ? "rollout: {waitSeconds: 86400}" : "";
+
+    assertEquals(RenderedHelmChart.of(values + kept), RenderedHelmChart.of(chart, values));
   }
 
   @Test

@@ -109,6 +109,13 @@ final class HelmRelease {
         .with("--reuse-values");
   }
 
+  /** Goes back to the last release's chart and image with an upgrade, and waits for the rollout. */
+  void downgrade(String... values) {
+    Path chart = RenderedHelmChart.export(ReleasedCastellanBuild.LAST, namespace.directory());
+    helm("upgrade", chart, imageValues(releasedImage()), values).with("--reuse-values").output();
+    awaitSettled();
+  }
+
   /** Returns to a revision, of which the installation is 1, and waits for the rollout. */
   void rollback(int revision) {
     rollbackCommand(revision).output();

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -76,18 +77,65 @@ class ImageLayoutTest {
     assertTrue(output.contains("broker started id=1 cluster=from-script"), output);
   }
 
+  /** This start also shows what Strimzi costs others: its ports and threads need its classes. */
   @Test
-  void runUsesPropertiesThatEnsureHasEdited() throws IOException {
+  void runUsesPropertiesThatEnsureHasEditedAndLoadsNothingOfStrimzis() throws IOException {
     String output =
         awaitBroker(
             KRAFT
                 + """
+                export KAFKA_OPTS=-Xlog:class+load:stdout:none
                 echo 'echo cluster.id=edited >>/etc/kafka/kafka.properties' >/etc/confluent/docker/ensure
                 echo /etc/confluent/docker/run >/opt/kafka/start.sh
                 sh /opt/kafka/start.sh
                 """);
 
     assertTrue(output.contains("broker started id=1 cluster=edited"), output);
+    assertTrue(output.contains("io.castellan.server.Node source:"), "The JVM lists its classes");
+    assertEquals(
+        List.of(),
+        output
+            .lines()
+            .filter(
+                line ->
+                    line.matches(
+                        "io\\.(prometheus\\.|castellan\\.server\\.strimzi\\.|\\S+\\.StrimziReporter ).*"))
+            .toList());
+  }
+
+  /** The operator's ports are fixed, so the script has a network namespace of its own. */
+  @Test
+  void strimzisScriptsStartANodeWithTheOperatorsFilesAndVariables() throws IOException {
+    Path home = CastellanLauncher.home();
+    Path pod =
+        home.resolve(
+            "compat-tests/src/test/resources/io/castellan/compat/deployment/strimzi-pod.sh");
+
+    String output =
+        script(
+                "exec unshare --net bash " + pod + " " + home.resolve("server/target/agents-lib"),
+                "0")
+            .output();
+
+    assertEquals(
+        """
+        live 0
+        unready 7
+        ready 0
+        {"brokerState":3}
+        without a certificate 000
+        broker_state 3.0
+        -Xmx300m
+        -Dfrom.user=yes
+        -XX:MaxGCPauseMillis=33
+        -Dcom.sun.management.jmxremote.authenticate=true
+        JMX 0
+        OPERATORS-LAYOUT broker started id=7 cluster=MkU3OEVBNTcwNTJENDM2Qg
+        Using Serial
+        exit 143
+        unready 7
+        """,
+        output);
   }
 
   @Test
@@ -294,6 +342,7 @@ class ImageLayoutTest {
             "the ready line",
             TIMEOUT,
             () -> !server.isAlive() || server.output().contains("Kafka Server started"));
+        assertTrue(server.isAlive(), server::output);
         assertTrue(ReadinessProbe.kafka(port).isReady(), server::output);
         assertFalse(server.output().contains("Permission denied"), server::output);
         return server.output();

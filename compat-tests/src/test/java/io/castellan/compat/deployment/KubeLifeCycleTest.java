@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,6 +55,35 @@ class KubeLifeCycleTest {
     assertStartedOnce(HelmRelease.releasedImage());
     load.assertNoOutage();
     load.verify();
+  }
+
+  @Test
+  void upgradeNotesLeadToTheShortWaitAndBack() {
+    release.installReleased(mode(true), "{replicaCount: 1, persistence: {size: 1Gi}}");
+    release.castellan("topic", "create", "kept").output();
+    YamlNode set = namespace.get("statefulset/castellan").get("metadata", "uid");
+
+    // With the old image, whose own hook would delete the StatefulSet.
+    String oldTag = HelmRelease.releasedImage().replaceFirst(".*:", "--set-string=image.tag=");
+    String oldRepository = HelmRelease.releasedImage().replaceFirst(":[^:]*$", "");
+    String notes =
+        release
+            .upgradeCommand("persistence: {size: 2Gi}")
+            .with(oldTag, "--set=image.repository=" + oldRepository)
+            .output();
+    assertTrue(notes.contains("rollout.waitSeconds is 86400"), notes);
+    assertTrue(namespace.get("pvc/data-castellan-0").get("spec").text().contains("storage=2Gi"));
+    release.awaitSettled();
+
+    release.upgradeCommand().with("--reuse-values=false", "--reset-then-reuse-values").output();
+    release.awaitSettled();
+    assertEquals(
+        "720",
+        namespace.get("pod/castellan-0").get("spec", "terminationGracePeriodSeconds").text());
+
+    release.downgrade("persistence: {size: 1Gi}");
+    assertEquals(set, namespace.get("statefulset/castellan").get("metadata", "uid"));
+    assertTrue(release.castellan("topic", "list").output().contains("kept"));
   }
 
   @ParameterizedTest(name = "kraft={0}")

@@ -241,7 +241,7 @@ final class KubeNamespace implements BeforeEachCallback, AfterEachCallback {
     // Deleted with their StatefulSet, the pods would get their whole grace period.
     kubectl("delete", "statefulsets", "--all", "--cascade=orphan", "--timeout=30s").run();
     kubectl("delete", "pods", "--all", "--grace-period=1", "--wait=false").run();
-    kubectl("delete", "namespace", name, "--wait=false").output();
+    kubectl("delete", "namespace", name, "--wait=false", "--ignore-not-found").output();
     log("deleted");
   }
 }

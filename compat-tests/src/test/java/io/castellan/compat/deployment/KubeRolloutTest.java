@@ -2,10 +2,12 @@ package io.castellan.compat.deployment;
 
 import static io.castellan.compat.deployment.HelmRelease.AMQP;
 import static io.castellan.compat.deployment.HelmRelease.mode;
+import static java.util.Comparator.comparing;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ReleasedCastellanBuild;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -16,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @OnKubernetes
 class KubeRolloutTest {
   private static final String WAITS = "waits before it stops: cannot stop now";
+  private static final String BROKERS = "--selector=app.kubernetes.io/name=castellan";
 
   /** Kubernetes does not try to pull a name with capitals. */
   private static final String BAD_IMAGE = "Invalid";
@@ -78,7 +81,7 @@ class KubeRolloutTest {
   }
 
   @Test
-  void upgradeStartsAClusterThatIsDownAndOnlyAllPodsStopTogether() {
+  void upgradeStartsAClusterThatIsDownAndAllPodsStopOnlyWhenTold() {
     release.installCommand(mode(true), "image: {repository: " + BAD_IMAGE + "}").output();
     KubeNamespace.await("the pods", () -> release.pods().size() == 3);
     release.upgrade();
@@ -88,13 +91,60 @@ class KubeRolloutTest {
     KubeNamespace.await("one to wait", () -> (release.log(0) + release.log(1)).contains(WAITS));
     release.awaitSettled();
 
-    String brokers = "--selector=app.kubernetes.io/name=castellan";
-    namespace.kubectl("delete", "pods", brokers, "--timeout=90s").output();
+    namespace.kubectl("delete", "pods", BROKERS, "--grace-period=120", "--timeout=90s").output();
     release.awaitSettled();
+    namespace.kubectl("scale", "statefulset/castellan", "--replicas=0").output();
+    awaitNoPods();
+    namespace.kubectl("scale", "statefulset/castellan", "--replicas=3").output();
+    release.awaitSettled();
+    namespace
+        .kubectl("delete", "statefulset/castellan", "--cascade=foreground", "--timeout=90s")
+        .output();
+    release.upgrade();
     assertEquals(List.of("a"), release.client().consume("events"));
 
     breakPod(0);
     namespace.helm("uninstall", release.name()).output();
+    awaitNoPods();
+  }
+
+  /** Karpenter deletes pods in this way when their machines expire together. */
+  @ParameterizedTest(name = "rbac={0}")
+  @ValueSource(booleans = {true, false})
+  void podsThatAreDeletedTogetherTakeTurns(boolean rbac) {
+    release.install(mode(rbac), "rollout: {rbac: " + rbac + "}");
+    ChartLoad load = release.startLoad();
+
+    namespace.kubectl("delete", "pods", BROKERS, "--grace-period=3600", "--wait=false").output();
+    release.awaitSettled();
+
+    List<YamlNode> pods =
+        release.pods().values().stream().sorted(comparing(KubeRolloutTest::created)).toList();
+    for (int i = 1; i < pods.size(); i++) {
+      YamlNode previous = pods.get(i - 1).get("status", "containerStatuses").items().get(0);
+      Instant started = Instant.parse(previous.get("state", "running", "startedAt").text());
+      assertTrue(started.isBefore(created(pods.get(i))), "Two servers were down together");
+    }
+    load.assertNoOutage();
+    load.verify();
+  }
+
+  @Test
+  void deletingTheNamespaceStopsAllPods() {
+    release.install(mode(true));
+    List<YamlNode> pods = List.copyOf(release.pods().values());
+
+    namespace.kubectl("delete", "namespace", namespace.name(), "--wait=false").output();
+
+    awaitNoPods();
+    pods.forEach(namespace::assertShutDown);
+  }
+
+  private static Instant created(YamlNode pod) {
+    return Instant.parse(pod.get("metadata", "creationTimestamp").text());
+  }
+
+  private void awaitNoPods() {
     KubeNamespace.await("the pods to stop", () -> release.pods().isEmpty());
   }
 

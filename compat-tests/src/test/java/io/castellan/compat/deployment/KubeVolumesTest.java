@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.List;
@@ -24,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class KubeVolumesTest {
   private static final String SMALL =
       "persistence: {size: 1Gi, zookeeperSize: 1Gi, metadataSize: 1Gi}";
+  private static final String OF_SERVERS = "--selector=app.kubernetes.io/name=castellan";
 
   @RegisterExtension final KubeNamespace namespace = new KubeNamespace();
   private final HelmRelease release = namespace.release("castellan");
@@ -35,19 +35,21 @@ class KubeVolumesTest {
     release.install(HelmRelease.mode(kraft), HelmRelease.AMQP, SMALL);
     ChartLoad load = release.startLoad();
     Map<Integer, String> containers = release.containerIds();
+    String set = uid("statefulset/castellan");
     String size = canExpand() ? "2Gi" : "1Gi";
     String grown = "persistence: {size: %2$s, %1$sSize: %2$s}".formatted(metadata, size);
 
     release.upgrade(grown);
     assertEquals(Set.of(size), claimSizes());
     assertEquals(containers, release.containerIds());
+    assertEquals(set, uid("statefulset/castellan"));
     load.assertNoOutage();
 
     lose(0, "data");
     lose(1, metadata);
     lose(2, "data", metadata);
 
-    assertEquals(Set.of(size), claimSizes());
+    awaitClaimSizes(size);
     load.stop();
     load.verify();
     // A killed pod's address goes silent, so the clients' timeouts add to the failover.
@@ -57,13 +59,13 @@ class KubeVolumesTest {
 
   @Test
   void growthCanBeRefusedRepeatedAndRolledBack() {
-    release.installReleased(ReleasedCastellanBuild.FOURTH, "replicaCount: 1", SMALL);
+    release.installReleased("replicaCount: 1", SMALL);
     assumeTrue(canExpand(), "The default storage class cannot expand volumes");
     release.upgrade("persistence: {size: 1024Mi}");
     Map<Integer, String> containers = release.containerIds();
     String set = uid("statefulset/castellan");
 
-    assertRefused("persistence: {size: 1G}", "persistence.size is 1G, but castellan has 1Gi");
+    assertRefused("persistence: {size: 1G}", "persistence.size is 1G, but castellan has 1024Mi");
     assertRefused("persistence: {storageClass: other}", "cannot change its class");
     assertRefused("persistence: {enabled: false}", "persistence.enabled has changed");
     assertRefused("persistence: {size: 2Gi, resize: {enabled: false}}", "grows volumes is off");
@@ -79,27 +81,87 @@ class KubeVolumesTest {
     assertEquals(Set.of("1Gi"), claimSizes());
     assertEquals(set, uid("statefulset/castellan"));
 
-    // Kubernetes refuses the new StatefulSet, after the hook has deleted the old one.
+    // Kubernetes refuses the new revision after the hook has run.
     String grown = "persistence: {size: 2Gi, zookeeperSize: 2Gi}";
     assertRefused(grown + "\npodAnnotations: {not valid: a}", "not valid");
-    assertEquals(List.of(), namespace.get("statefulsets").get("items").items());
+    assertEquals(set, uid("statefulset/castellan"));
     release.upgrade(grown);
-    assertEquals("2Gi 2Gi", templateSizes());
+    assertRefused("persistence: {size: 1536Mi}", "castellan has 2Gi, and a volume cannot shrink");
 
     release.rollback(2);
-    assertEquals("1Gi 1Gi", templateSizes());
     assertEquals(Set.of("2Gi"), claimSizes());
 
     ExternalCommand.Result atomic =
         release.upgradeCommand(grown, "podAnnotations: {not valid: a}").with("--atomic").run();
     assertTrue(atomic.err().contains("has been rolled back"), atomic.err());
-    release.upgrade(grown);
-    assertEquals(containers, release.containerIds());
+    release.upgrade(grown, "brokerCount: 2");
+    awaitClaimSizes("2Gi");
+    assertEquals(containers.get(0), release.containerIds().get(0));
     assertFalse(namespace.kubectl("get", "rolebindings,secrets").output().contains("resize"));
 
-    namespace.kubectl("delete", "statefulset", "castellan", "--cascade=orphan").output();
     release.rollback(1);
+    assertEquals(set, uid("statefulset/castellan"));
     assertEquals("1Gi 1Gi", templateSizes());
+  }
+
+  /** Takes the steps of Argo CD, which has no lookup, and then those of the manual. */
+  @Test
+  void volumesGrowWithoutLookupAndByHand() {
+    apply(SMALL);
+    assumeTrue(canExpand(), "The default storage class cannot expand volumes");
+    Map<Integer, String> containers = release.containerIds();
+    String set = uid("statefulset/castellan");
+
+    String raised = "persistence: {size: 2Gi, zookeeperSize: 1Gi}";
+    runHook("Also set persistence.initialSizes.data=1Gi", raised);
+    assertEquals(Set.of("1Gi"), claimSizes());
+    String initial = "persistence: {initialSizes: {data: 1Gi, zookeeper: 1Gi}}";
+    runHook("data-castellan-0 now requests 2Gi", initial, raised);
+    apply(initial, raised);
+    for (YamlNode object : namespace.get("pvc,pod", OF_SERVERS).get("items").items()) {
+      assertTrue(object.get("metadata", "annotations").text().contains("Prune=false"));
+    }
+
+    namespace
+        .kubectl("patch", "pvc", "data-castellan-0", "zookeeper-castellan-0", "-p")
+        .with("{\"spec\": {\"resources\": {\"requests\": {\"storage\": \"3Gi\"}}}}")
+        .output();
+    apply(initial, "persistence: {size: 3Gi, zookeeperSize: 3Gi, resize: {enabled: false}}");
+    assertEquals(Set.of("3Gi"), claimSizes());
+    assertEquals(set, uid("statefulset/castellan"));
+
+    namespace
+        .kubectl("annotate", "pvc,pod", "-l", "app.kubernetes.io/instance=castellan", "--overwrite")
+        .with("argocd.argoproj.io/sync-options=Delete=false,Prune=false")
+        .output();
+    namespace.kubectl("delete", "statefulset", "castellan", "--cascade=orphan").output();
+    apply("persistence: {size: 500Mi, zookeeperSize: 500Mi}");
+    assertEquals("500Mi 500Mi", templateSizes());
+    assertEquals(containers, release.containerIds());
+  }
+
+  private void apply(String... values) {
+    String manifests =
+        release.templateCommand(values).with("--set=replicaCount=1", "--no-hooks").output();
+    namespace.kubectl("apply", "--filename=-").withInput(manifests).output();
+    release.awaitSettled();
+  }
+
+  private void runHook(String expectedLog, String... values) {
+    String hook =
+        release
+            .templateCommand(values)
+            .with("--set=replicaCount=1", "--show-only=templates/resize.yaml")
+            .output();
+    namespace.create(hook);
+    KubeNamespace.await(
+        "the hook to log: " + expectedLog,
+        () -> namespace.kubectl("logs", "job/castellan-resize").run().out().contains(expectedLog));
+    namespace.kubectl("delete", "--cascade=foreground", "--filename=-").withInput(hook).run();
+  }
+
+  private void awaitClaimSizes(String size) {
+    KubeNamespace.await("all claims to request " + size, () -> claimSizes().equals(Set.of(size)));
   }
 
   private void lose(int ordinal, String... volumes) {

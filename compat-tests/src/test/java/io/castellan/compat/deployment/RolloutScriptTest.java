@@ -47,6 +47,7 @@ class RolloutScriptTest {
         case $* in
           *DELETE*) echo $object >>deleted ;;
           *PATCH*) [[ $* == *resourceVersion???\\"$(<version)\\"* ]] ;;
+          */) cat namespace.json ;;
           *) cat $object; [ ! -e $object.next ] || mv $object.next $object ;;
         esac""");
     program(
@@ -62,6 +63,7 @@ class RolloutScriptTest {
     write("clock", NOW);
     write("token", "secret");
     write("namespace", "streams");
+    write("namespace.json", "{'status': {'phase': 'Active'}}");
     write("deleted", "");
     write("version", 7);
     write("ready", 0);
@@ -81,8 +83,8 @@ class RolloutScriptTest {
     "missing, ready, ready deleted, 1, " + WAITED,
     "down, ready waiting, ready deleted, 1, " + WAITED,
     "down waiting, ready waiting, ready deleted, 1, " + WAITED,
-    "ready deleted, ready deleted, ready deleted, 1, together",
-    "down new, ready waiting, ready deleted, 1, together",
+    "ready deleted, ready deleted, ready deleted, 1, " + WAITED,
+    "down new, ready waiting, ready deleted, 1, " + WAITED,
     "down, ready, ready, 1, does not wait",
     "down, ready, missing, 1, does not wait",
     "down, ready, ready deleted, 0, not back in the Service",
@@ -200,7 +202,57 @@ class RolloutScriptTest {
     pods("missing", "down new", "ready deleted");
     assertStops(WAITED);
     pods("missing", "ready deleted", "ready deleted");
-    assertStops("together");
+    assertStops(WAITED);
+  }
+
+  @Test
+  void shortGracePeriodStopsThePodWithoutAsking() throws IOException {
+    pods("ready deleted", "ready deleted", "ready deleted");
+    assertEquals(
+        "castellan: c-2 stops: the pod's grace period is running out",
+        rollout("stop", "600", "180").output().strip());
+  }
+
+  @Test
+  void endOfTheWaitNamesWhatThePodWaitedFor() throws IOException {
+    program("castellan-health", "[ $1 != can-stop ] || { echo no quorum; exit 1; }");
+    assertStops(WAITED + ", so clients may see an outage (no quorum)");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"foregroundDeletion, being removed", "orphan, " + WAITED})
+  void statefulSetThatIsBeingDeletedStopsItsPodsUnlessItOrphansThem(
+      String finalizer, String outcome) throws IOException {
+    write(
+        "c",
+        "{'metadata': {'deletionTimestamp': 'now', 'finalizers': ['%s']}, 'spec': {'replicas': 3}}"
+            .formatted(finalizer));
+    assertStops(outcome);
+  }
+
+  /** The Role of chart 0.5 does not allow reading the namespace. */
+  @Test
+  void namespaceThatIsBeingDeletedStopsItsPods() throws IOException {
+    write("namespace.json", "{'kind': 'Status', 'status': 'Failure', 'code': 403}");
+    assertStops(WAITED);
+    write("namespace.json", "{'status': {'phase': 'Terminating'}}");
+    assertStops("being removed");
+  }
+
+  /** The clock is 10 s past the half minute, and this pod's turn is at 20 s. */
+  @ParameterizedTest
+  @CsvSource({"0, " + SAFE, "3, " + SAFE, "1, " + WAITED})
+  void podWithoutATokenAsksAgainInItsOwnTurn(int secondAnswer, String outcome) throws IOException {
+    write("token", "");
+    write("answer", 0);
+    program(
+        "sleep",
+        """
+        [ $1 != 2 ] || echo $(($(<clock) + 31)) >clock
+        [ $1 != 10 ] || { echo %d >answer; touch turn; }"""
+            .formatted(secondAnswer));
+    assertStops(outcome);
+    assertTrue(Files.exists(root.resolve("turn")));
   }
 
   @Test
