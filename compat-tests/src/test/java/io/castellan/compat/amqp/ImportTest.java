@@ -380,7 +380,7 @@ class ImportTest {
     CliToolResult result = run();
 
     assertSays(3, "queue 'private' in vhost 'V': it is exclusive", result);
-    assertSays(3, "queue 'busy' in vhost 'V': what its 1 consumers hold", result);
+    assertSays(3, "queue 'busy' in vhost 'V': what its 1 consumer holds", result);
     assertSays(3, "exchange 'random' in vhost 'V': ", result);
     assertSays(3, "exchanges 1", result);
     assertEquals(numbers(1, 3), Messages.drain(target(), "busy"));
@@ -406,7 +406,7 @@ class ImportTest {
               consume(source.channel(), "a-log", Map.of("x-stream-offset", "first"), 2);
             });
 
-    assertSays(3, "queue 'jobs' in vhost 'V': 1 messages are still ready", result);
+    assertSays(3, "queue 'jobs' in vhost 'V': 1 message is still ready", result);
     assertSays(3, "queue 'new' in vhost 'V': it was declared during", result);
     assertSays(3, "stream 'a-log' in vhost 'V': it has grown", result);
     assertSays(0, "Imported 2 messages", run());
@@ -450,7 +450,7 @@ class ImportTest {
 
     assertSays(3, "queue 'held' in vhost 'V': ", result);
     for (String queue : List.of("classic", "dead")) {
-      assertSays(3, "queue '" + queue + "' in vhost 'V': 1 messages are unacknowledged", result);
+      assertSays(3, "queue '" + queue + "' in vhost 'V': 1 message is unacknowledged", result);
     }
   }
 

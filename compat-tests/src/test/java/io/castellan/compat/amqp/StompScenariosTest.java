@@ -131,13 +131,19 @@ class StompScenariosTest {
         .channel()
         .queueDeclare(
             "q", true, false, false, Map.of("x-max-length", 1, "x-overflow", "reject-publish"));
+    String error =
+        vhost.node().product() == Product.RABBITMQ
+            ? "# RabbitMQ gives no reason."
+            : "a< ERROR message:Message rejected receipt-id:2 | a queue or stream has rejected the message";
     stomp.play(
         """
         a> SEND destination:/amq/queue/q receipt:1
         a< RECEIPT receipt-id:1
         a> SEND destination:/amq/queue/q receipt:2
+        %s
         a< closed
-        """);
+        """
+            .formatted(error));
   }
 
   @OnBothServers

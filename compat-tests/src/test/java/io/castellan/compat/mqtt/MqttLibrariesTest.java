@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.amqp.OnBothServers;
@@ -20,11 +21,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Properties;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.paho.client.mqttv3.MqttClient;
 import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
+import org.eclipse.paho.client.mqttv3.MqttException;
 import org.eclipse.paho.mqttv5.client.IMqttMessageListener;
 import org.eclipse.paho.mqttv5.client.MqttAsyncClient;
 import org.eclipse.paho.mqttv5.client.MqttConnectionOptions;
@@ -72,6 +75,24 @@ class MqttLibrariesTest {
       }
       client.disconnect(0);
       client.close();
+    }
+  }
+
+  @Test
+  void aPageOfAnotherSiteIsNotAuthorizedWhateverItsPassword() throws Exception {
+    Properties headers = new Properties();
+    headers.put("Origin", "https://other.example");
+    for (String password : List.of(MqttTarget.PASSWORD, "wrong")) {
+      MqttConnectOptions options = new MqttConnectOptions();
+      options.setUserName("guest");
+      options.setPassword(password.toCharArray());
+      options.setMqttVersion(4);
+      options.setCustomWebSocketHeaders(headers);
+      try (MqttClient page = new MqttClient(uris(Product.CASTELLAN.shared()).get(2), "p", null)) {
+        assertEquals(
+            MqttException.REASON_CODE_NOT_AUTHORIZED,
+            assertThrows(MqttException.class, () -> page.connect(options)).getReasonCode());
+      }
     }
   }
 
@@ -168,6 +189,39 @@ class MqttLibrariesTest {
     }
     try (Vhost vhost = Vhost.create(Product.CASTELLAN.shared())) {
       useTheWholeStandard(MqttTarget.of(vhost));
+    }
+  }
+
+  @Test
+  void mosquittosBridgeWorksInBothDirections(@TempDir Path directory) throws Exception {
+    try (Vhost vhost = Vhost.create(Product.CASTELLAN.shared());
+        MqttTarget centre = MqttTarget.of(vhost)) {
+      PacketClient control = centre.connect("control", 4);
+      control.call("subscribe site/toggle");
+      // Before the bridge subscribes. During that, it could come both live and as retained.
+      control.call("publish site/setpoint 18 qos=1 retain");
+      try (MqttTarget site =
+          MqttTarget.mosquitto(
+              directory,
+              "connection site",
+              "address 127.0.0.1:" + centre.port(),
+              "remote_username " + centre.user(),
+              "remote_password " + MqttTarget.PASSWORD,
+              "topic site/# both 1")) {
+        PacketClient lamp = site.connect("lamp", 4);
+        lamp.call("subscribe site/#");
+        assertEquals("publish site/setpoint 18", lamp.take().toString().replace(" retain", ""));
+
+        lamp.call("publish site/toggle 1 qos=1");
+        assertEquals("publish site/toggle 1", control.take().toString());
+        control.call("publish site/setpoint 21 qos=1 retain");
+        assertEquals("publish site/toggle 1", lamp.take().toString());
+        assertEquals("publish site/setpoint 21", lamp.take().toString(), "and no echo before it");
+
+        PacketClient late = site.connect("late", 4);
+        late.call("subscribe site/setpoint");
+        assertEquals("publish site/setpoint 21 retain", late.take().toString());
+      }
     }
   }
 

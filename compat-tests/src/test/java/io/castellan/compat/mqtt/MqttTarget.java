@@ -45,7 +45,7 @@ final class MqttTarget implements AutoCloseable {
     return new MqttTarget(port, null, null);
   }
 
-  static MqttTarget mosquitto(Path directory) throws IOException {
+  static MqttTarget mosquitto(Path directory, String... moreLines) throws IOException {
     ThirdParty.require(
         Files.isExecutable(MOSQUITTO), "Mosquitto is not installed (Debian: mosquitto)");
     int port = FreePorts.free();
@@ -57,7 +57,8 @@ final class MqttTarget implements AutoCloseable {
                 "allow_anonymous true",
                 "set_tcp_nodelay true",
                 // The standard makes this optional, and RabbitMQ does it.
-                "queue_qos0_messages true"));
+                "queue_qos0_messages true",
+                String.join("\n", moreLines)));
     TestServer process =
         TestServer.start(
             "mosquitto",

@@ -84,6 +84,7 @@ final class AmqpEnsemble implements AutoCloseable {
   private final Closer sources = new Closer();
   private final NettyTransport transport;
   private final ZooKeeperServer server;
+  private volatile @Nullable String disowner;
 
   /** Starts the server. It need not have a quorum. */
   AmqpEnsemble(
@@ -214,6 +215,28 @@ final class AmqpEnsemble implements AutoCloseable {
   /** Returns whether the cluster has removed this node. It can be wrong without a quorum. */
   boolean isForgotten() {
     return !Integer.valueOf(identity.id()).equals(roster().ids().get(identity.node()));
+  }
+
+  /** Returns whether a member was removed. A roster that is behind has not given out its id yet. */
+  boolean hasForgotten(String node, int id) {
+    Roster roster = roster();
+    return server.hasQuorum()
+        && id < roster.nextId()
+        && !Integer.valueOf(id).equals(roster.ids().get(node));
+  }
+
+  /** Notes that a member has removed this node, which its own quorum may never learn. */
+  void onDisowned(String member) {
+    if (disowner == null) {
+      log.warn(
+          "{} has removed this node from its cluster. If this node serves clients, there are two clusters. Run stop_app, force_reset and join_cluster on the nodes of the one that you give up",
+          member);
+    }
+    disowner = member;
+  }
+
+  @Nullable String disowner() {
+    return disowner;
   }
 
   /** Puts a node on the roster under a new id. It must have no vote. */

@@ -79,9 +79,18 @@ final class ControlClient implements AutoCloseable {
         command(member, "admit", joiner), AmqpEnsemble.Admission.class);
   }
 
-  /** Tells a node that the caller's cluster counts it as a member. */
+  /**
+   * Tells a node that the caller's cluster counts it as a member. Refused if that has forgotten the
+   * caller.
+   */
   void expect(String node, NodeDirectory.Identity caller) throws IOException {
-    String query = "node=" + HttpTarget.encode(caller.node()) + "&cluster=" + caller.cluster();
+    String query =
+        "node="
+            + HttpTarget.encode(caller.node())
+            + "&cluster="
+            + caller.cluster()
+            + "&id="
+            + caller.id();
     call(node, "POST", "/node/expect?" + query, STATUS_TIMEOUT_MS);
   }
 

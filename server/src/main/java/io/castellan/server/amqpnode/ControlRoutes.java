@@ -83,10 +83,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
         "join_cluster",
         call ->
             answer(commands, call, () -> Map.of("already_member", !control.join(subject(call)))));
-    add(
-        "POST",
-        "expect",
-        command(call -> control.store().onExpected(subject(call), call.parameter("cluster"))));
+    add("POST", "expect", command(this::expect));
     add("POST", "admit", call -> answer(commands, call, () -> control.admit(subject(call))));
     add("POST", "forget_cluster_node", command(this::forget));
     add(
@@ -115,6 +112,16 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
     // Not on a thread of this class, because stopping waits for those.
     call.onEnd(() -> BlockingTaskThreadPools.bulk().execute(stopNode));
     answer(queries, call, () -> Map.of("pid", ProcessHandle.current().pid()));
+  }
+
+  private void expect(HttpCall call) throws CommandRefusedException {
+    String cluster = call.parameter("cluster");
+    String id = String.valueOf(call.parameter("id")); // Release 0.5 sends none.
+    if (id.matches("\\d{1,9}")
+        && control.store().hasForgotten(subject(call), cluster, Integer.parseInt(id))) {
+      throw new CommandRefusedException("forgotten", subject(call) + " is not in the cluster");
+    }
+    control.store().onExpected(subject(call), cluster);
   }
 
   private void forget(HttpCall call) throws IOException, InterruptedException {

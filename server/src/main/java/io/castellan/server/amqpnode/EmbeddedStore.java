@@ -207,7 +207,14 @@ final class EmbeddedStore implements NodeStore {
   /** Returns whether this node votes in a quorum, and completes its join if that is due. */
   private boolean awaitVote(long timeoutMs) throws IOException, InterruptedException {
     AmqpEnsemble running = running();
-    if (!running.awaitQuorum(timeoutMs)) {
+    boolean quorum = running.awaitQuorum(timeoutMs);
+    String disowner = running.disowner();
+    if (disowner != null) {
+      throw new CommandRefusedException(
+          "forgotten",
+          "%s has removed %s from its cluster, so starting would make two clusters. Run rabbitmqctl force_reset and join_cluster to join it again"
+              .formatted(disowner, node));
+    } else if (!quorum) {
       return false;
     }
     try {
@@ -282,10 +289,20 @@ final class EmbeddedStore implements NodeStore {
     }
   }
 
+  @Override
+  public boolean hasForgotten(String member, @Nullable String cluster, int id) {
+    AmqpEnsemble running = ensemble;
+    return running != null
+        && running.identity().cluster().equals(cluster)
+        && running.hasForgotten(member, id);
+  }
+
   /** Starts the roll call, which a node that has always been alone does without. */
   private synchronized void startRollCall(AmqpEnsemble running) {
     if (rollCall == null && running.equals(ensemble)) {
-      rollCall = new RollCall(running.identity(), peers, () -> absent(running), onLaneFailure);
+      rollCall =
+          new RollCall(
+              running.identity(), peers, () -> absent(running), running::onDisowned, onLaneFailure);
     }
   }
 
@@ -463,7 +480,19 @@ final class EmbeddedStore implements NodeStore {
   }
 
   @Override
-  public void removeOffline(String other) throws IOException {
+  public void removeOffline(String other) throws IOException, InterruptedException {
+    // A node votes also after stop_app, and goes on counting the voters that this one removes.
+    Set<String> others = new TreeSet<>(running().roster().ids().keySet());
+    others.remove(node);
+    String cluster = running().identity().cluster();
+    Map<String, JsonNode> alive = peers.statuses(others);
+    alive.values().removeIf(status -> !status.path("cluster_id").asText().equals(cluster));
+    if (!alive.isEmpty()) {
+      throw new CommandRefusedException(
+          "failed",
+          "These nodes still run, and could go on as a second cluster: %s. If more than half of the nodes run, use start_app and forget_cluster_node without --offline. Otherwise stop them with rabbitmqctl stop, and repeat the command"
+              .formatted(String.join(", ", alive.keySet())));
+    }
     int id = Objects.requireNonNull(running().roster().ids().get(other));
     closeEnsemble();
     new CheckpointFile(directory.forgottenMarker(id)).write("");

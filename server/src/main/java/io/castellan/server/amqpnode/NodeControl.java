@@ -349,7 +349,7 @@ final class NodeControl implements BrokerService.Dependent, HealthSource, AutoCl
   }
 
   /** Lets the remaining nodes form a quorum without one that is lost. */
-  void forgetOffline(String node) throws IOException {
+  void forgetOffline(String node) throws IOException, InterruptedException {
     store.checkCanRemoveOffline();
     requireStopped();
     synchronized (this) {

@@ -57,6 +57,11 @@ interface NodeStore extends HealthSource, AutoCloseable {
   /** Takes another node's {@link RollCall}. It does not wait for other calls. */
   default void onExpected(String member, @Nullable String cluster) {}
 
+  /** Returns whether this node's cluster has removed the member that had a name and an id. */
+  default boolean hasForgotten(String member, @Nullable String cluster, int id) {
+    return false;
+  }
+
   /** Returns whether a node is a member or has begun to join. */
   boolean knows(String node);
 
@@ -70,7 +75,7 @@ interface NodeStore extends HealthSource, AutoCloseable {
   default void checkCanRemoveOffline() throws IOException {}
 
   /** Stops counting on another node for a quorum, without asking any other. */
-  void removeOffline(String node) throws IOException;
+  void removeOffline(String node) throws IOException, InterruptedException;
 
   /** Returns the nodes that have lost their vote offline, and are still to lose their replicas. */
   default List<String> halfForgotten() {

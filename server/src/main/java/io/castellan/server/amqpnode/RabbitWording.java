@@ -64,7 +64,7 @@ public final class RabbitWording {
       case METADATA_WENT_BACK ->
           "The cluster's metadata is lost or older than this node's, so the node serves no queues. Put the other nodes' current data directories back. If they are gone, restart this node; it names any further step";
       case LOGS_OLDER ->
-          "The data directory is older than this node's last run, as after a backup was restored, and no other replica is in sync and running for %s logs, such as %s. Put the current directory back. Otherwise start the other nodes, which may have the later messages, and if none takes over, run rabbitmqctl force_recovery on one of them. To continue without those messages, run %s";
+          "The data directory is older than this node's last run, as after a backup was restored, and no other replica is in sync and running for %s, such as %s. Put the current directory back. Otherwise start the other nodes, which may have the later messages, and if none takes over, run rabbitmqctl force_recovery on one of them. To continue without those messages, run %s";
       case LOG_LOST ->
           "its log was lost with a disk. Mount or restore the disk, or correct RABBITMQ_MNESIA_DIR, and restart this node. Otherwise start the other nodes, and if none takes over, run rabbitmqctl force_recovery, which loses the messages that they lack. If they are gone too, run %s";
       case ONLY_LOG_LOST ->

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
  * Keeps telling the members that are absent that the cluster expects them. Unless it has static
- * peers, nothing else shows a node that starts without its disk that it is not new. Thread-safe.
+ * peers, nothing else shows a node that starts without its disk that it is not new. The answer
+ * shows a caller that was forgotten offline that it is no member. Thread-safe.
  */
 final class RollCall implements AutoCloseable {
   static final int INTERVAL_MS = 250;
@@ -24,6 +26,7 @@ final class RollCall implements AutoCloseable {
   private final Identity self;
   private final ControlClient peers;
   private final Supplier<List<String>> absent;
+  private final Consumer<String> onForgottenBy;
   private final Lane lane;
   private final BoundedWorkerPool callers = new BoundedWorkerPool("roll-caller", 4, 256);
 
@@ -34,10 +37,12 @@ final class RollCall implements AutoCloseable {
       Identity self,
       ControlClient peers,
       Supplier<List<String>> absent,
+      Consumer<String> onForgottenBy,
       BiConsumer<Lane, Throwable> onFailure) {
     this.self = self;
     this.peers = peers;
     this.absent = absent;
+    this.onForgottenBy = onForgottenBy;
     lane = new Lane("roll-call", 16, Clock.SYSTEM, onFailure);
     lane.execute(this::callAbsent);
     lane.start();
@@ -60,6 +65,9 @@ final class RollCall implements AutoCloseable {
       peers.expect(node, self);
     } catch (IOException e) {
       refused = e instanceof CommandRefusedException refusal && !refusal.code().equals("no_node");
+      if (e instanceof CommandRefusedException refusal && refusal.code().equals("forgotten")) {
+        onForgottenBy.accept(node);
+      }
     } finally {
       dueMs.put(node, Clock.SYSTEM.monotonicMs() + (refused ? REFUSED_INTERVAL_MS : 0));
     }

@@ -44,6 +44,10 @@ class PubSubConservationTest {
     KILL,
     /** Its connections to the other nodes break, and can be opened again at once. */
     RESET,
+
+    /** It reads no socket and learns of no change, until the others have given it up. */
+    PAUSE,
+
     RESTART,
     /** Only its clients reach it, until the others have missed it. */
     PARTITION
@@ -169,6 +173,10 @@ class PubSubConservationTest {
           victim.kill();
         }
         case RESET -> site.network.sever(ends -> ends.size() > 1 && ends.contains(victim));
+        case PAUSE -> {
+          ((RabbitProcess) victim.server()).pause();
+          site.network.hold(ends -> ends.size() > 1 && ends.contains(victim));
+        }
         case RESTART -> victim.stop();
         case PARTITION -> site.network.hold(ends -> ends.size() > 1 && ends.contains(victim));
       }
@@ -181,6 +189,10 @@ class PubSubConservationTest {
           willTopic + (fault == NodeFault.RESET ? "/alive" : "/device"),
           watcher.await(PacketType.PUBLISH).topic());
       watcher.disconnect();
+    } finally {
+      if (fault == NodeFault.PAUSE) {
+        ((RabbitProcess) victim.server()).resume();
+      }
     }
     site.network.release();
     victim.start(Map.of());

@@ -78,7 +78,7 @@ public final class AmqpTestCluster implements AutoCloseable {
   }
 
   /** Starts a node whose logs are on the returned disk. */
-  FaultyDisk startOnFaultyDisk(int node) throws Exception {
+  public FaultyDisk startOnFaultyDisk(int node) throws Exception {
     FaultyDisk disk = FaultyDisk.over(Files.createDirectories(logDir(node)));
     disks.put(node, disk);
     start(node);

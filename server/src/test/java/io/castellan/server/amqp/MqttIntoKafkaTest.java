@@ -3,6 +3,7 @@ package io.castellan.server.amqp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.Channel;
@@ -10,6 +11,9 @@ import com.rabbitmq.client.Connection;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.testing.Await;
+import io.castellan.testing.pubsub.BlockingMqtt;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +32,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.utils.Utils;
 import org.eclipse.paho.client.mqttv3.MqttAsyncClient;
+import org.eclipse.paho.client.mqttv3.MqttClient;
 import org.eclipse.paho.client.mqttv3.MqttConnectOptions;
+import org.eclipse.paho.client.mqttv3.MqttException;
 import org.eclipse.paho.client.mqttv3.persist.MemoryPersistence;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -47,6 +53,7 @@ class MqttIntoKafkaTest {
   private FaultyDisk followerDisk;
   private Connection connection;
   private MqttAsyncClient device;
+  private InetSocketAddress address;
 
   @BeforeAll
   void start(@TempDir Path root) throws Exception {
@@ -68,6 +75,7 @@ class MqttIntoKafkaTest {
             .orElseThrow()
             .address()
             .getPort();
+    address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     device = new MqttAsyncClient("tcp://127.0.0.1:" + port, "device", new MemoryPersistence());
     MqttConnectOptions options = new MqttConnectOptions();
     options.setCleanSession(false);
@@ -154,6 +162,57 @@ class MqttIntoKafkaTest {
     } finally {
       followerDisk.heal();
     }
+  }
+
+  @Test
+  void aConnectionThatWasTakenOverAddsNoRecord() throws Exception {
+    bind(new NewTopic("late", Map.of(0, List.of(0, 1))));
+    var append =
+        SimulatedFileOperation.of(SimulatedFileOperation.Kind.WRITE, ".log")
+            .and(SimulatedFileOperation.below(cluster.logDir(1).resolve("late-0")));
+    try (BlockingMqtt old = new BlockingMqtt(address, true, TIMEOUT_MS);
+        BlockingMqtt door = new BlockingMqtt(address, true, TIMEOUT_MS);
+        var consumer = consumer("late")) {
+      old.connect("door", true);
+      followerDisk.clearOperations();
+      followerDisk.hangWhen(append);
+      old.sendPublish(1, BlockingMqtt.QOS_1, "late/door", "in flight");
+      Await.until("the follower has fetched the record", () -> followerDisk.count(append) > 0);
+      old.sendPublish(2, BlockingMqtt.QOS_1, "late/door", "open");
+      old.ping();
+      door.connect("door", true);
+      followerDisk.heal();
+      door.publish("late/door", "closed", false);
+      assertEquals(
+          List.of("in flight", "closed"),
+          take(consumer, 2).stream().map(ConsumerRecord::value).toList());
+    } finally {
+      followerDisk.heal();
+    }
+  }
+
+  @Test
+  void aMessageThatItsTopicCannotTakeIsAnswered() throws Exception {
+    bind(new NewTopic("small", 1, (short) 1).configs(Map.of("max.message.bytes", "1000")));
+    assertRejected("small/a", "x".repeat(2000));
+
+    try (Admin admin = Admin.create(StreamClients.bootstrap(cluster, 0))) {
+      admin.deleteTopics(List.of("small")).all().get();
+    }
+    Await.until(
+        "the topic is gone", () -> cluster.broker(0).logCluster().partitions("small").isEmpty());
+    assertRejected("small/a", "x");
+  }
+
+  private void assertRejected(String topic, String payload) throws Exception {
+    MqttClient old = new MqttClient(device.getServerURI(), "old", new MemoryPersistence());
+    old.setTimeToWait(TIMEOUT_MS);
+    old.connect();
+    MqttException ended =
+        assertThrows(
+            MqttException.class, () -> old.publish(topic, payload.getBytes(UTF_8), 1, false));
+    assertEquals(MqttException.REASON_CODE_CONNECTION_LOST, ended.getReasonCode());
+    old.close(true);
   }
 
   private Channel bind(NewTopic topic) throws Exception {

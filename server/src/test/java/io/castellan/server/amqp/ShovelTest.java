@@ -38,6 +38,8 @@ class ShovelTest {
   private static final String A_TO_B = "'src-queue':'a','dest-queue':'b'";
   private static final String FROM_FIRST = ",'src-consumer-args':{'x-stream-offset':'first'}";
 
+  private static final String AS_RABBITMQ = ",'src-consumer-args':{'x-count-returns':true}";
+
   /** Drops a message that is returned twice. */
   private static final Map<String, Object> IMPATIENT =
       Map.of("x-queue-type", "quorum", "x-delivery-limit", 1);
@@ -186,7 +188,8 @@ class ShovelTest {
     admitMover();
     set(
         api,
-        "'src-uri':'amqp://mover:p@','dest-uri':'amqp://','src-queue':'a','dest-exchange':'amq.fanout'");
+        "'src-uri':'amqp://mover:p@','dest-uri':'amqp://','src-queue':'a','dest-exchange':'amq.fanout'"
+            + AS_RABBITMQ);
     awaitStatus("pending", "3");
     lockOutMover();
     admitMover();
@@ -195,6 +198,29 @@ class ShovelTest {
     makeRoom();
     publish("a", 3, 4);
     assertEquals(numbers(0, 4), take("full", 4));
+  }
+
+  @Test
+  void goesOnBehindARefusedMessageHoweverOftenItsSourceIsLost() throws Exception {
+    start(1, Map.of());
+    channel.queueDeclare("a", true, false, false, IMPATIENT);
+    channel.queueDeclare("b", true, false, false, null);
+    declareFull();
+    channel.queueBind("a", "amq.fanout", "");
+    publish("amq.fanout", "full", 0, 1);
+    channel.basicReject(channel.basicGet("a", false).getEnvelope().getDeliveryTag(), true);
+    admitMover();
+    set(api, "'src-uri':'amqp://mover:p@','dest-uri':'amqp://','src-queue':'a','dest-exchange':''");
+    for (int outage = 0; outage < 2; outage++) {
+      awaitStatus("pending", "1");
+      lockOutMover();
+      admitMover();
+    }
+
+    publish("amq.fanout", "b", 0, 3);
+    assertEquals(numbers(0, 3), take("b", 3));
+    makeRoom();
+    assertEquals(numbers(0, 1), take("full", 1));
   }
 
   private void declareFull() throws Exception {
@@ -218,7 +244,8 @@ class ShovelTest {
     admitMover();
     set(
         api,
-        "'src-uri':'amqp://mover:p@','dest-uri':'amqp://','src-queue':'a','dest-exchange':'amq.fanout'");
+        "'src-uri':'amqp://mover:p@','dest-uri':'amqp://','src-queue':'a','dest-exchange':'amq.fanout'"
+            + AS_RABBITMQ);
     for (int outage = 0; outage < 2; outage++) {
       awaitStatus("blocked_status", "flow");
       lockOutMover();

@@ -370,27 +370,42 @@ class StreamBridgeTest {
     }
   }
 
+  @Test
+  void idleConsumersSleepThroughTheRequestTimeout(@TempDir Path root) throws Exception {
+    try (var brief = new AmqpTestCluster(root, 1, Map.of(), Map.of("request.timeout.ms", "4000"));
+        Connection client = brief.connect(0)) {
+      Channel idle = client.createChannel();
+      idle.queueDeclare("asleep", true, false, false, STREAM);
+      for (int i = 0; i < 30; i++) {
+        consume(idle, "asleep", FIRST);
+      }
+      Await.until("three rounds", Duration.ofSeconds(60), () -> fetchCount(brief, "asleep") > 3);
+      double fetches = fetchCount(brief, "asleep");
+      assertTrue(fetches < 15, fetches + " fetches");
+    }
+  }
+
   private double settledFetchCount(String topic) throws Exception {
     Await.until(
         "a second without a fetch",
         Duration.ofSeconds(20),
         () -> {
-          String before = fetchCount(topic);
+          double before = fetchCount(cluster, topic);
           // Sleep to let the readers fetch, if they do.
           TimeUnit.SECONDS.sleep(1);
-          return before.equals(fetchCount(topic));
+          return before > 0 && before == fetchCount(cluster, topic);
         });
-    String line = fetchCount(topic);
-    return Double.parseDouble(line.substring(line.lastIndexOf(' ')));
+    return fetchCount(cluster, topic);
   }
 
-  private String fetchCount(String topic) {
+  private static double fetchCount(AmqpTestCluster cluster, String topic) {
     return PrometheusExposition.scrape(List.of(cluster.broker(0).metrics()))
         .text()
         .lines()
         .filter(line -> line.matches(".*totalfetchrequests.*topic=\"" + topic + "\".*"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
         .findFirst()
-        .orElseThrow();
+        .orElse(0);
   }
 
   @Test
@@ -428,6 +443,7 @@ class StreamBridgeTest {
     long limit = broker().alarms().diskLimit();
     broker().alarms().setDiskLimit(Long.MAX_VALUE);
     broker().checkAlarms().get();
+    Await.strictly("the alarm", () -> broker().blockedReason() != null);
     BlockingQueue<Delivery> inbox = consume(channel, "work", Map.of());
     try {
       assertEquals(numbers(0, 20), take(inbox, 20));

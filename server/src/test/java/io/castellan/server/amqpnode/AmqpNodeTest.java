@@ -417,6 +417,44 @@ class AmqpNodeTest {
     assertEquals("a", a.cluster("running_nodes"));
   }
 
+  @Test
+  @Tag("slow")
+  void forgettingNodesOfflineMakesNoSecondCluster() throws Exception {
+    TestNode a = node("a").start();
+    List<TestNode> lost = List.of(node("b").start(), node("c").start());
+    for (TestNode node : lost) {
+      node.command("join_cluster", a);
+    }
+    for (TestNode node : nodes) {
+      node.command("stop_app");
+    }
+    String offline = "forget_cluster_node?offline=true&node=";
+    lost.get(0).close();
+    String reason =
+        "" + assertThrows(IOException.class, () -> a.command(offline + lost.get(0).name));
+    assertTrue(reason.contains("second cluster: " + lost.get(1).name), reason);
+
+    lost.get(1).close();
+    for (TestNode node : lost) {
+      a.command(offline + node.name);
+    }
+    a.command("start_app");
+    try (var log = new LoggerCapture(AmqpEnsemble.class)) {
+      lost.get(0).launch();
+      Await.strictly(
+          "the answer to the roll call",
+          () -> log.lines().stream().anyMatch(line -> line.contains("has removed this node")));
+    }
+    lost.get(1).launch();
+    assertFalse(lost.get(0).awaitStart().isRunning());
+    assertEquals("forgotten", lost.get(0).refusal("start_app"));
+
+    lost.get(0).command("reset?force=true");
+    lost.get(0).command("join_cluster", a);
+    lost.get(0).command("start_app");
+    assertEquals("a b", a.cluster("running_nodes"));
+  }
+
   private static void assertStartFails(TestNode node, String reason) {
     String message = "" + assertThrows(ExecutionException.class, node::start).getMessage();
     assertTrue(message.contains(reason), message);

@@ -1,5 +1,6 @@
 package io.castellan.server.amqpnode;
 
+import io.castellan.server.amqp.AmqpServer;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.health.HealthSource;
@@ -17,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
 public class RabbitProcess implements AutoCloseable {
   private final AmqpNode node;
   private volatile boolean failed;
+  private CompletableFuture<Void> pause = CompletableFuture.completedFuture(null);
 
   /**
    * Starts the node, and waits as {@link AmqpNode#start} does.
@@ -61,6 +64,21 @@ public class RabbitProcess implements AutoCloseable {
   /** Returns the AMQP server's core, and throws if none runs. */
   public AmqpBroker amqp() {
     return Optional.ofNullable(node.app()).orElseThrow().server().broker();
+  }
+
+  /**
+   * Stops the AMQP server's event loops, and its control lane at the next change of definitions.
+   */
+  public void pause() {
+    AmqpServer server = Optional.ofNullable(node.app()).orElseThrow().server();
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    pause = end;
+    server.transport().eventLoops().forEach(loop -> loop.execute(end::join));
+    server.broker().catalog().listen((old, now) -> end.join());
+  }
+
+  public void resume() {
+    pause.complete(null);
   }
 
   public void kill() {

@@ -18,11 +18,14 @@ import io.castellan.server.logs.LogCluster.Placement;
 import io.castellan.server.logs.LogCluster.Registration;
 import io.castellan.server.logs.RecordLog;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.Await;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -71,18 +74,10 @@ public final class MemoryCluster implements AutoCloseable {
         throw new AssertionError(plugin + " has no front end");
       };
   private volatile Map<Integer, Set<String>> kafkaTopics = Map.of();
-  private final Clock clock =
-      new Clock() {
-        @Override
-        public long nanoTime() {
-          return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(skippedMs.get());
-        }
-
-        @Override
-        public long wallClockMs() {
-          return System.currentTimeMillis() + skippedMs.get();
-        }
-      };
+  private final Map<Integer, CompletableFuture<Void>> pauses = new ConcurrentHashMap<>();
+  private final ChannelGroup links = new DefaultChannelGroup(transport.eventLoops().next());
+  private volatile boolean linksHeld;
+  private final Set<Integer> asleep = ConcurrentHashMap.newKeySet();
 
   public MemoryCluster(Path root) {
     this(root, link -> {});
@@ -91,7 +86,7 @@ public final class MemoryCluster implements AutoCloseable {
   /** Lets a test add handlers to both ends of each link between two nodes. */
   public MemoryCluster(Path root, Consumer<Channel> onLink) {
     this.root = root;
-    this.onLink = onLink;
+    this.onLink = onLink.andThen(links::add).andThen(link -> link.config().setAutoRead(!linksHeld));
   }
 
   /** Sets what serves the plug-ins that {@code RABBITMQ_ENABLED_PLUGINS} names. */
@@ -119,15 +114,58 @@ public final class MemoryCluster implements AutoCloseable {
         AmqpServer.start(
             config,
             broker(node),
-            clock,
+            clock(node),
             (lane, failure) -> laneFailure.set(failure),
             membership -> {},
             frontEnds));
     return server(node);
   }
 
+  private Clock clock(int node) {
+    return new Clock() {
+      @Override
+      public long nanoTime() {
+        CompletableFuture<Void> pause = pauses.get(node);
+        if (pause != null && Thread.currentThread().getName().contains("amqp-control")) {
+          asleep.add(node);
+          pause.join();
+        }
+        return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(skippedMs.get());
+      }
+
+      @Override
+      public long wallClockMs() {
+        return System.currentTimeMillis() + skippedMs.get();
+      }
+    };
+  }
+
+  /**
+   * Stops a node's control lane, so that it sends no beats and learns of no change. Its event loops
+   * go on, as if they were the first threads to run after a pause of the process.
+   */
+  public void pause(int node) {
+    pauses.put(node, new CompletableFuture<>());
+    Await.strictly("the control lane stops", () -> asleep.contains(node));
+  }
+
+  public void resume(int node) {
+    Optional.ofNullable(pauses.remove(node)).ifPresent(pause -> pause.complete(null));
+    asleep.remove(node);
+  }
+
+  /** Stops reading the links between the nodes, or goes on. */
+  public void holdLinks(boolean held) {
+    linksHeld = held;
+    transport
+        .eventLoops()
+        .submit(() -> links.forEach(link -> link.config().setAutoRead(!held)))
+        .syncUninterruptibly();
+  }
+
   /** Stops a node. The logs keep their records. */
   public void stop(int node) {
+    resume(node);
     Optional.ofNullable(servers.remove(node)).ifPresent(AmqpServer::close);
     Optional.ofNullable(brokers.remove(node))
         .map(broker -> broker.listener)
@@ -192,6 +230,7 @@ public final class MemoryCluster implements AutoCloseable {
 
   @Override
   public void close() {
+    List.copyOf(pauses.keySet()).forEach(this::resume);
     List.copyOf(brokers.keySet()).forEach(this::stop);
     transport.close();
     if (laneFailure.get() != null) {
@@ -266,6 +305,11 @@ public final class MemoryCluster implements AutoCloseable {
     @Override
     public boolean hasKafkaPort() {
       return true;
+    }
+
+    @Override
+    public int requestTimeoutMs() {
+      return 30_000;
     }
 
     @Override

@@ -18,11 +18,13 @@ import org.jspecify.annotations.Nullable;
  * A CONNECT that has been checked, of a client that has logged in.
  *
  * @param level 3 for MQTT 3.1, 4 for 3.1.1, or 5
+ * @param bridge whether the client is another broker, which speaks MQTT 3
  * @param assignedId whether the server has chosen the client id
  * @param maxPacketBytes the largest packet that the client takes
  */
 record ConnectRequest(
     int level,
+    boolean bridge,
     SessionId id,
     boolean assignedId,
     VhostAccess access,
@@ -34,7 +36,8 @@ record ConnectRequest(
     SessionRecord.@Nullable Will will) {
   private static final long MAX_PACKET_BYTES = 268_435_460;
 
-  static ConnectRequest of(MqttConnectMessage connect, ClientSocket client, MqttConfig config) {
+  static ConnectRequest of(
+      MqttConnectMessage connect, boolean bridge, ClientSocket client, MqttConfig config) {
     MqttConnectVariableHeader header = connect.variableHeader();
     MqttProperties properties = header.properties();
     boolean v5 = header.version() == 5;
@@ -62,6 +65,7 @@ record ConnectRequest(
             v5 || header.isCleanSession() ? 0 : MqttConfig.FOREVER);
     return new ConnectRequest(
         header.version(),
+        bridge,
         new SessionId(access.vhost(), clientId),
         assigned,
         access,
@@ -90,6 +94,11 @@ record ConnectRequest(
 
   boolean isV5() {
     return level == 5;
+  }
+
+  /** Returns whether its subscriptions have options besides their QoS. */
+  boolean hasOptions() {
+    return isV5() || bridge;
   }
 
   /** Returns the version as RabbitMQ shows it. */

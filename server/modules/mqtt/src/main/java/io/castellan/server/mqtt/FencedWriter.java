@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 final class FencedWriter {
   /** What takes effect together. An empty value is a deletion. */
   private record Commit(
-      Map<Definition.Key, Optional<ClientState>> writes, CompletableFuture<Void> done) {}
+      Map<Definition.Key, Optional<ClientState>> writes,
+      boolean deferrable,
+      CompletableFuture<Void> done) {}
 
   private final BrokerWorker worker;
   private final Definition.Key fence;
@@ -58,8 +60,13 @@ final class FencedWriter {
 
   /** Completes once what has been added is committed, and every running node has it. */
   CompletableFuture<Void> commit() {
+    return commit(false);
+  }
+
+  /** If it is {@linkplain Change.Fenced deferrable}, the nodes may have it only in memory. */
+  CompletableFuture<Void> commit(boolean deferrable) {
     CompletableFuture<Void> committed = new CompletableFuture<>();
-    waiting.add(new Commit(writes, committed));
+    waiting.add(new Commit(writes, deferrable, committed));
     writes = new LinkedHashMap<>();
     if (!sending) {
       sending = true;
@@ -80,10 +87,11 @@ final class FencedWriter {
     List<Definition.Key> deleted = new ArrayList<>();
     List<ClientState> stored = new ArrayList<>();
     batch.forEach((key, state) -> state.ifPresentOrElse(stored::add, () -> deleted.add(key)));
+    boolean deferrable = waiting.stream().limit(count).allMatch(Commit::deferrable);
     worker
         .broker()
         .catalog()
-        .submit(new Change.Fenced(fence, token, deleted, stored))
+        .submit(new Change.Fenced(fence, token, deleted, stored, false, deferrable))
         .whenCompleteAsync((changed, failure) -> onResult(count, failure), worker.loop());
   }
 

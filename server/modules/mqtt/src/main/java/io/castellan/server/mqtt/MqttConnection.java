@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
+import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.amqp.protocol.ShortString;
 import io.castellan.server.amqp.frontend.ClientChannel;
 import io.castellan.server.amqp.frontend.ClientProtocol;
@@ -84,6 +85,10 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
   private boolean finishing;
 
   private boolean ended;
+  private boolean evicted;
+
+  /** Whether the connection that evicted this one no longer waits for its publishes. */
+  private boolean handedOver;
 
   private MqttConnection(MqttFrontEnd front, ClientSocket client) {
     this.front = front;
@@ -234,7 +239,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
     clientId =
         ShortString.truncate(packet.payload().clientIdentifier(), MAX_REASON_BYTES)
             .replaceAll("\\p{Cntrl}", "?");
-    ConnectRequest checked = ConnectRequest.of(packet, client, front.config);
+    ConnectRequest checked = ConnectRequest.of(packet, framer.isBridge(), client, front.config);
     request = checked;
     expirySeconds = checked.expirySeconds();
     if (client.broker.definitions().level() < FormatLevel.CLIENT_STATE) {
@@ -255,6 +260,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
     if (ended) {
       return;
     }
+    client.setReplaced(() -> handedOver || session.isLost());
     ClientChannel channel = new ClientChannel(client, 0, checked.access(), checked.metricsLabel());
     MqttContext context =
         new MqttContext(
@@ -291,7 +297,8 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
   private void onEvicted() {
     MqttRefusal refusal =
         ReasonCode.TAKEN_OVER.because("another connection has the same client id");
-    if (finishing) {
+    evicted = true;
+    if (finishing && (parts == null || !parts.context.session().isLost())) {
       closeLater(refusal, TAKEOVER_MS);
     } else {
       close(refusal);
@@ -343,8 +350,11 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
         && ForwardedProperties.isText(detail)) {
       properties.add(new MqttProperties.StringProperty(MqttProperties.REASON_STRING, detail));
     }
-    if (parts == null && reason.forConnect(v5) >= 0 && framer.hasBegun()) {
-      client.output.reply(MqttPackets.connAck(reason.forConnect(v5), false, properties));
+    // MQTT 3 has no code for a full store, and "not authorized" would blame the login.
+    boolean full = !v5 && MqttRefusal.is(ReplyCode.RESOURCE_ERROR, cause);
+    int code = (full ? ReasonCode.UNAVAILABLE : reason).forConnect(v5);
+    if (parts == null && code >= 0 && framer.hasBegun()) {
+      client.output.reply(MqttPackets.connAck(code, false, properties));
     } else if (v5) {
       client.output.reply(MqttPackets.disconnect(reason, properties));
     }
@@ -361,7 +371,12 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
           request.id().clientId());
     }
     finishing = true;
-    handle(END);
+    if (parts == null && !ended && backlog.isEmpty()) {
+      // A login that went on without its client could displace that client's next connection.
+      dispatch(END);
+    } else {
+      handle(END);
+    }
     closeLater(
         ReasonCode.UNAVAILABLE.because("it has gone, and its last packets still wait for a queue"),
         CLOSE_TIMEOUT_MS);
@@ -395,6 +410,7 @@ final class MqttConnection extends ChannelInboundHandlerAdapter implements Clien
     return MqttSession.bounded(channel.ended, client.worker)
         .thenCompose(
             unused -> {
+              handedOver = evicted;
               connected.context.session().update(expirySeconds, keepsWill);
               connected.publisher.close();
               return connected.context.session().release();

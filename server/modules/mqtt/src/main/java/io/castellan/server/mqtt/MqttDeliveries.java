@@ -265,11 +265,11 @@ final class MqttDeliveries {
     advance();
   }
 
-  /** Cancels first, so that requeued messages do not come back here. */
+  /** Stops the deliveries first, so that requeued messages do not come back here. */
   void close() {
     for (Source source : sources) {
       channel.work.expect();
-      source.subscription().cancel(true).thenRun(() -> channel.work.done(true));
+      source.cancel().thenRun(() -> channel.work.done(true));
       source.advance();
     }
     sources.clear();
@@ -320,6 +320,24 @@ final class MqttDeliveries {
 
     QueueClient.Subscription subscription() {
       return requireNonNull(subscription);
+    }
+
+    /**
+     * Invariant: a session's consumer is exclusive until it has given back all that was on its way
+     * here. The next connection would otherwise get later messages first.
+     */
+    CompletableFuture<Void> cancel() {
+      if (qos == 0 || !queue.durable()) {
+        return subscription().cancel(true);
+      }
+      subscription().requirePermits(true); // It grants none.
+      // The reply follows the last delivery.
+      return client
+          .worker
+          .relay()
+          .stats(queue, false)
+          .exceptionally(deleted -> null)
+          .thenCompose(unused -> subscription().cancel(true));
     }
 
     @Override

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.amqp.protocol.AmqpException;
+import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.config.MqttConfig;
 import io.castellan.server.amqp.definition.Definition.Parameter;
@@ -62,7 +63,10 @@ final class MqttLogin {
             client, "ANONYMOUS", "", "it has no user name, and mqtt.allow_anonymous is false");
       }
     } catch (AmqpException refused) {
-      throw ReasonCode.BAD_LOGIN.because(refused.detail());
+      throw (refused.code() == ReplyCode.NOT_ALLOWED
+              ? ReasonCode.NOT_AUTHORIZED
+              : ReasonCode.BAD_LOGIN)
+          .because(refused.detail());
     }
     String byPort =
         lookUp(definitions, "mqtt_port_to_vhost_mapping", Integer.toString(client.local.getPort()));

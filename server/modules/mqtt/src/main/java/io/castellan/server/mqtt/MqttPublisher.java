@@ -170,7 +170,7 @@ final class MqttPublisher {
     int bytes = ENTRY_BYTES + message.size();
     client.input.countStoring(bytes);
     after(
-        writes ? session.writer.commit() : READY,
+        writes ? session.writer.commit(ack.qos == 0) : READY,
         failure -> {
           if (failure != null) {
             refuse(ack, failure);
@@ -211,7 +211,7 @@ final class MqttPublisher {
       Message message = client.broker.intercept(published);
       List<ExchangeRouter.Share> shares = new ArrayList<>();
       List<Queue> queues = client.broker.router().route(table, message, shares);
-      for (int qos = 0; qos <= 1 && context.request().isV5(); qos++) {
+      for (int qos = 0; qos <= 1 && context.request().hasOptions(); qos++) {
         if (context.subscriptions().skipsOwn(topic, qos)) {
           queues.remove(context.queue(qos));
         }
@@ -243,10 +243,10 @@ final class MqttPublisher {
             ack.qos > 0,
             ok -> {
               client.input.countStoring(-bytes);
-              if (!ok && !warnedOfRejection) {
+              if (!ok && !warnedOfRejection && client.isOpen()) {
                 warnedOfRejection = true;
                 log.warn(
-                    "A queue rejected an MQTT publish, for example because it is full. This is logged once for a connection clientId={} key={} queues={}",
+                    "A queue rejected an MQTT publish, for example because it is full or the message is too large. This is logged once for a connection clientId={} key={} queues={}",
                     context.session().id.clientId(),
                     key,
                     Stream.concat(queues.stream(), shares.stream().map(ExchangeRouter.Share::queue))
@@ -287,8 +287,9 @@ final class MqttPublisher {
       received.put(
           entry.packetId(),
           new Qos2Ledger.Received(entry.packetId(), entry.publishId(), entry.hash(), true));
-    } else if (entry != null && context.request().isV5()) {
-      forget(entry, () -> {}); // MQTT-4.3.3-9
+    } else if (entry != null && context.request().isV5() && client.isOpen()) {
+      // MQTT-4.3.3-9. A client that gets no PUBREC repeats the message, which some queues may have.
+      forget(entry, () -> {});
     }
     while (!acks.isEmpty() && acks.element().reason != null) {
       client.input.countStoring(-ENTRY_BYTES);
@@ -304,7 +305,11 @@ final class MqttPublisher {
     if (!reason.isFailure()) {
       channel.counters.add(ChannelCounters.Kind.CONFIRM);
     }
-    if (!reason.isFailure() || context.request().isV5()) {
+    if (reason.isFailure() && !context.request().isV5()) {
+      // MQTT 3 has no negative acknowledgement, and repeats a message only after a reconnect.
+      failed = true;
+      context.onFailure().accept(reason.because("a queue or stream has rejected its message"));
+    } else {
       context.reply(
           MqttPackets.ack(
               ack.qos == 1 ? MqttMessageType.PUBACK : MqttMessageType.PUBREC,

@@ -16,6 +16,7 @@ import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.relay.Confirm;
+import io.castellan.server.amqp.relay.Sender.Verdict;
 import io.castellan.server.amqp.routing.ExchangeRouter;
 import io.netty.util.NetUtil;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +40,7 @@ final class MqttSession {
   static final long STORE_WAIT_MS = 3000;
 
   private static final int MAX_EMPTY_SESSIONS = 1000;
+  private static final long LEASE_POLL_MS = 100;
   private static final Logger log = LoggerFactory.getLogger(MqttSession.class);
 
   final SessionId id;
@@ -53,6 +56,11 @@ final class MqttSession {
   private final CompletableFuture<Void> released = new CompletableFuture<>();
   private SessionRecord record;
   private boolean accepted;
+
+  /** Whether this holder is storing its release, which replaces its token too. */
+  private volatile boolean releasing;
+
+  private volatile boolean lost;
 
   /**
    * Prepares a claim.
@@ -99,7 +107,7 @@ final class MqttSession {
   }
 
   /** Takes the session. Fails with 405 unless its record still has that token, or 0 for none. */
-  CompletableFuture<MqttSession> claim(long expected) {
+  CompletableFuture<MqttSession> claim(long expected, BooleanSupplier isWanted) {
     front.owners.add(this);
     return broker
         .catalog()
@@ -108,7 +116,8 @@ final class MqttSession {
                 id.key(),
                 expected,
                 resumed ? List.of() : contents(),
-                List.of(record.toState(id, token))))
+                List.of(record.toState(id, token))),
+            isWanted)
         .whenCompleteAsync(
             (changed, failure) -> {
               if (failure != null) {
@@ -131,6 +140,18 @@ final class MqttSession {
             id.queues(broker.definitions()).stream(), ledger.states().stream())
         .map(Definition::key)
         .toList();
+  }
+
+  /** Notes that the record no longer has this token. Runs on the control lane. */
+  void onReplaced() {
+    if (!releasing) {
+      lost = true;
+    }
+  }
+
+  /** Returns whether the session was taken without waiting for this holder's release. */
+  boolean isLost() {
+    return lost;
   }
 
   /** Asks the holder to release the session, and completes when it has. Runs on any thread. */
@@ -176,6 +197,11 @@ final class MqttSession {
 
   /** Sends the will if it is due, and deletes the session if it has ended. It never fails. */
   CompletableFuture<Void> release() {
+    if (record.will() != null && !broker.lease().isValid()) {
+      // The client may be connected to another node, which has sent or cancelled this will.
+      worker.loop().schedule(this::release, LEASE_POLL_MS, TimeUnit.MILLISECONDS);
+      return released;
+    }
     long nowMs = broker.clock().wallClockMs();
     record = record.closedAt(nowMs);
     SessionRecord.Will will = record.will();
@@ -213,15 +239,15 @@ final class MqttSession {
     access.checkTopic(Right.WRITE, table.exchange(), message.routingKey());
     CompletableFuture<Void> retained =
         front.retained.update(id.vhost(), publication, writer)
-            ? writer.commit()
+            ? writer.commit().exceptionallyCompose(failure -> clearRetained(publication, failure))
             : completedFuture(null);
-    // Subscribers get it even if there is no room to retain it.
+    // Subscribers get it even if it cannot be retained.
     return retained
         .exceptionally(failure -> null)
         .thenCompose(
             unused -> {
               CompletableFuture<Void> stored = new CompletableFuture<>();
-              Confirm confirm = new Confirm(ok -> stored.complete(null));
+              Confirm confirm = new Confirm(delayed -> willVerdict(), ok -> stored.complete(null));
               if (isHeld()) {
                 route(access, table, message, publication.topic(), confirm);
               }
@@ -229,6 +255,25 @@ final class MqttSession {
               return bounded(stored, worker);
             })
         .thenCompose(unused -> retained);
+  }
+
+  /** Without room for a will, its topic must not keep the value that the will takes back. */
+  private CompletableFuture<Void> clearRetained(Publication will, Throwable failure) {
+    if (!MqttRefusal.is(ReplyCode.RESOURCE_ERROR, failure)) {
+      return CompletableFuture.failedFuture(failure);
+    }
+    log.warn(
+        "Cannot retain an MQTT client's will, so its topic's retained message is deleted clientId={} vhost={} reason={}",
+        id.clientId(),
+        id.vhost(),
+        MqttRefusal.of(failure).detail);
+    writer.delete(ClientState.key(id.vhost(), RetainedMessages.TABLE, will.topic()));
+    return writer.commit();
+  }
+
+  /** Whoever takes the session finds the will in its record. */
+  private Verdict willVerdict() {
+    return !broker.lease().isValid() ? Verdict.WAIT : lost ? Verdict.DROP : Verdict.SEND;
   }
 
   private void route(
@@ -257,6 +302,7 @@ final class MqttSession {
   }
 
   private void store(boolean ended) {
+    releasing = true;
     syncExpiry()
         .thenCompose(unused -> writer.whenIdle())
         .thenCompose(

@@ -39,12 +39,13 @@ final class MqttSubscriber {
   private final MqttContext context;
   private final MqttDeliveries deliveries;
   private final ClientSocket client;
-  private @Nullable RetainedReplay replay;
+  private final RetainedReplay replay;
 
   MqttSubscriber(MqttContext context, MqttDeliveries deliveries) {
     this.context = context;
     this.deliveries = deliveries;
     this.client = context.client();
+    replay = new RetainedReplay(context, deliveries);
   }
 
   CompletableFuture<Void> subscribe(MqttSubscribeMessage packet) {
@@ -58,7 +59,9 @@ final class MqttSubscriber {
     }
     List<MqttSubscription> wanted =
         packet.payload().topicSubscriptions().stream()
-            .map(each -> MqttSubscription.of(each, (int) Math.max(0, id)))
+            .map(
+                each ->
+                    MqttSubscription.of(each, (int) Math.max(0, id), context.request().bridge()))
             .toList();
     Map<Integer, CompletableFuture<?>> queues = new HashMap<>();
     deliveries.pause(); // Many clients drop a message that comes before its SUBACK.
@@ -71,20 +74,14 @@ final class MqttSubscriber {
                       results.stream().map(Result::code).toList()));
               check(results);
               deliveries.unpause();
-              replay =
-                  new RetainedReplay(
-                      context,
-                      deliveries,
-                      results.stream()
-                          .flatMap(result -> Stream.ofNullable(result.replay))
-                          .toList());
-              return replay.start().whenComplete((unused, failure) -> replay = null);
+              return replay.add(
+                  results.stream().flatMap(result -> Stream.ofNullable(result.replay)).toList());
             });
   }
 
   /** Returns whether retained messages are on their way, and wait for no queue. */
   boolean isReplaying() {
-    return replay != null && !replay.isStoring();
+    return replay.isAwaited();
   }
 
   private CompletableFuture<Result> subscribe(
@@ -96,7 +93,7 @@ final class MqttSubscriber {
             context.session().id,
             context.front().config.exchange(),
             context.front().topics,
-            context.request().isV5());
+            context.request().hasOptions());
     boolean replays =
         !subscription.isShared()
             && (subscription.retainHandling() == 0
@@ -139,6 +136,7 @@ final class MqttSubscriber {
         .thenApply(
             unused -> {
               context.subscriptions().remove(name);
+              replay.remove(name);
               return new Result(
                   (bindings.isEmpty() ? ReasonCode.NO_SUBSCRIPTION : ReasonCode.SUCCESS).code,
                   null,
@@ -243,7 +241,7 @@ final class MqttSubscriber {
         .declareQueue(
             context.channel().access,
             new Topology.Declaration(
-                session.id.queueName(qos), durable, !durable, false, arguments),
+                session.id.queueName(qos), durable, !durable, false, arguments, qos == 0),
             client.exclusives)
         .thenCompose(
             declared -> {

@@ -32,7 +32,8 @@ record MqttSubscription(
   /** The name, where the binding's key does not tell it. */
   private static final String NAME = "x-mqtt-filter";
 
-  static MqttSubscription of(MqttTopicSubscription wanted, int id) {
+  /** As in Mosquitto, a bridge gets no message of its own, and gets the retain flags. */
+  static MqttSubscription of(MqttTopicSubscription wanted, int id, boolean bridge) {
     MqttSubscriptionOption option = wanted.option();
     String name = wanted.topicFilter();
     if (option.isNoLocal() && name.startsWith(SHARE)) {
@@ -42,8 +43,8 @@ record MqttSubscription(
         name,
         checkedFilter(name),
         option.qos().value(),
-        option.isNoLocal(),
-        option.isRetainAsPublished(),
+        bridge || option.isNoLocal(),
+        bridge || option.isRetainAsPublished(),
         option.retainHandling().value(),
         id);
   }
@@ -96,10 +97,11 @@ record MqttSubscription(
   }
 
   /** Returns its bindings, which have RabbitMQ's arguments. */
-  List<Binding> bindings(SessionId session, String exchange, MqttTopics topics, boolean v5) {
+  List<Binding> bindings(
+      SessionId session, String exchange, MqttTopics topics, boolean withOptions) {
     String key = topics.key(filter);
     Map<String, FieldValue> arguments = new TreeMap<>();
-    if (v5 || qos == 2) {
+    if (withOptions || qos == 2) {
       Map<String, FieldValue> options = new TreeMap<>();
       options.put("qos", new FieldValue('B', qos));
       options.put("no-local", FieldValue.of(noLocal));

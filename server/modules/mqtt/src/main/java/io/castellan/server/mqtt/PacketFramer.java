@@ -13,7 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class PacketFramer extends ChannelInboundHandlerAdapter {
   private static final int CONNECT = 0x10;
+  private static final int PUBLISH = 0x30;
+  private static final int DUP = 0x08;
   private static final int MAX_HEADER_BYTES = 5;
+
+  /** Mosquitto's bridge sets this bit in the protocol level of MQTT 3. No standard has it. */
+  private static final int BRIDGE = 0x80;
 
   private final Consumer<MqttRefusal> onError;
   private long maxBytes;
@@ -23,6 +28,8 @@ final class PacketFramer extends ChannelInboundHandlerAdapter {
   private int size;
 
   private boolean first = true;
+  private boolean bridge;
+  private boolean mqtt31;
   private boolean decoded;
   private boolean stopped;
 
@@ -47,6 +54,10 @@ final class PacketFramer extends ChannelInboundHandlerAdapter {
     return !first;
   }
 
+  boolean isBridge() {
+    return bridge;
+  }
+
   void onDecoded() {
     decoded = true;
   }
@@ -64,6 +75,12 @@ final class PacketFramer extends ChannelInboundHandlerAdapter {
       while (in.isReadable() && !stopped) {
         ByteBuf packet = next(in);
         if (packet != null) {
+          if (first) {
+            readLevel(packet);
+          } else if (mqtt31 && (packet.getByte(0) & 0xf0) != PUBLISH) {
+            // MQTT 3.1 also marks a repeated PUBREL, SUBSCRIBE or UNSUBSCRIBE.
+            packet.setByte(0, packet.getByte(0) & ~DUP);
+          }
           first = false;
           decoded = false;
           context.fireChannelRead(packet);
@@ -77,6 +94,21 @@ final class PacketFramer extends ChannelInboundHandlerAdapter {
       onError.accept(refusal);
     } finally {
       in.release();
+    }
+  }
+
+  /** Takes the bridge's bit out of a CONNECT, because Netty's decoder would refuse it. */
+  private void readLevel(ByteBuf connect) {
+    int nameAt = connect.forEachByte(1, connect.readableBytes() - 1, digit -> digit < 0) + 1;
+    int levelAt = nameAt + Short.BYTES;
+    if (levelAt < connect.readableBytes()) {
+      levelAt += connect.getUnsignedShort(nameAt);
+    }
+    int level = levelAt < connect.readableBytes() ? connect.getUnsignedByte(levelAt) : 0;
+    bridge = level == (BRIDGE | 3) || level == (BRIDGE | 4);
+    mqtt31 = (level & ~BRIDGE) == 3;
+    if (bridge) {
+      connect.setByte(levelAt, level & ~BRIDGE);
     }
   }
 

@@ -15,7 +15,7 @@ import java.util.NavigableMap;
  * whichever comes second sees the first.
  */
 final class RetainedMessages {
-  static final String TABLE = "mqtt-retained";
+  static final String TABLE = ClientState.RETAINED;
 
   private static final RecordCodec<Publication> CODEC = new RecordCodec<>(Publication.class);
 

@@ -1,17 +1,22 @@
 package io.castellan.server.mqtt;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.amqp.message.MemoryPool;
+import io.castellan.server.amqp.queue.QueueStats;
 import io.castellan.server.amqp.relay.Confirm;
-import java.util.ArrayDeque;
+import io.castellan.server.config.RetryBackoff;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +24,9 @@ import org.jspecify.annotations.Nullable;
  * Sends new subscriptions their retained messages, a page at a time. Those for QoS 1 and 2 pass
  * through the session's queue, which gives them flow control and redelivery.
  *
- * <p>Each subscriber gets copies, so a page is read only once the node has memory for it.
+ * <p>Each subscriber gets copies, so a page is read only once the node has memory for it. A queue
+ * with a length limit is filled only halfway, which leaves room for live messages. The replay then
+ * goes on beside the client's later packets, since the client may acknowledge only after those.
  */
 final class RetainedReplay {
   private static final int PAGE_BYTES = 256 * 1024;
@@ -29,37 +36,67 @@ final class RetainedReplay {
   /** What a page may have beyond its lease, so that a small one never waits for large ones. */
   private static final int FREE_BYTES = 4096;
 
+  private static final RetryBackoff WHILE_FULL = new RetryBackoff(5, 1000);
+
+  /** A subscription, and the last topic that has been read for it. */
+  private static final class Cursor {
+    final MqttSubscription subscription;
+    String after = "";
+
+    Cursor(MqttSubscription subscription) {
+      this.subscription = subscription;
+    }
+  }
+
   private final MqttContext context;
   private final ClientSocket client;
   private final MqttDeliveries deliveries;
-  private final Deque<MqttSubscription> pending;
-  private final CompletableFuture<Void> done = new CompletableFuture<>();
-  private String after = "";
+  private final Map<String, Cursor> pending = new LinkedHashMap<>(2);
+
+  /** What the client's later packets wait for. */
+  private CompletableFuture<Void> awaited = completedFuture(null);
+
+  private int pauses;
+  private boolean running;
   private boolean storing;
 
-  RetainedReplay(
-      MqttContext context, MqttDeliveries deliveries, List<MqttSubscription> subscriptions) {
+  RetainedReplay(MqttContext context, MqttDeliveries deliveries) {
     this.context = context;
     this.client = context.client();
     this.deliveries = deliveries;
-    this.pending = new ArrayDeque<>(new LinkedHashSet<>(subscriptions));
   }
 
-  CompletableFuture<Void> start() {
-    guarded(this::nextPage);
-    return done;
+  /** Completes once the messages are on their way, or the rest must wait for room in the queue. */
+  CompletableFuture<Void> add(List<MqttSubscription> subscriptions) {
+    subscriptions.forEach(each -> pending.put(each.name(), new Cursor(each)));
+    if (!running) {
+      running = true;
+      awaited = new CompletableFuture<>();
+      guarded(this::nextPage);
+    }
+    return awaited;
   }
 
-  /** Returns whether a page waits for the session's queue, not for memory or the client. */
-  boolean isStoring() {
-    return storing;
+  void remove(String name) {
+    pending.remove(name);
+  }
+
+  /** Returns whether later packets wait for memory or the client, not for the session's queue. */
+  boolean isAwaited() {
+    return !awaited.isDone() && !storing;
   }
 
   private void guarded(Runnable step) {
     try {
       step.run();
     } catch (RuntimeException e) {
-      done.completeExceptionally(e);
+      fail(e);
+    }
+  }
+
+  private void fail(Throwable failure) {
+    if (!awaited.completeExceptionally(failure)) {
+      context.onFailure().accept(failure);
     }
   }
 
@@ -68,30 +105,78 @@ final class RetainedReplay {
   }
 
   private void nextPage() {
-    if (pending.isEmpty() || !client.isOpen()) {
-      done.complete(null);
+    Queue queue = context.queue(1);
+    QueueSettings limits =
+        queue == null
+            ? QueueSettings.DEFAULT
+            : QueueSettings.of(client.broker.definitions(), queue);
+    if (queue == null || Math.min(limits.maxLength(), limits.maxBytes()) == QueueSettings.NONE) {
+      readPage(limits, QueueStats.EMPTY);
       return;
     }
-    MqttSubscription subscription = pending.element();
-    String filter = subscription.filter();
+    storing = true;
+    client
+        .worker
+        .relay()
+        .stats(queue, false)
+        .whenComplete(
+            (stats, failure) -> {
+              storing = false;
+              if (failure == null) {
+                guarded(() -> readPage(limits, stats));
+              } else {
+                fail(failure);
+              }
+            });
+  }
+
+  private void readPage(QueueSettings limits, QueueStats queued) {
+    if (pending.isEmpty() || !client.isOpen()) {
+      stop();
+      return;
+    }
+    Cursor cursor = pending.values().iterator().next();
+    String filter = cursor.subscription.filter();
     var table = context.front().retained.candidates(context.session().id.vhost(), filter);
-    var next = table.higherEntry(after);
+    var next = table.higherEntry(cursor.after);
     List<String> topics = new ArrayList<>();
     long bytes = 0;
+    boolean full = false;
     for (int visits = 0; visits < PAGE_TOPICS && bytes < PAGE_BYTES && next != null; visits++) {
-      after = next.getKey();
-      if (MqttTopics.matches(filter, after) && mayRead(after)) {
+      String topic = next.getKey();
+      if (MqttTopics.matches(filter, topic) && mayRead(topic)) {
         bytes += sizeOf(next.getValue());
-        topics.add(after);
+        long ahead = queued.ready() + topics.size();
+        full =
+            cursor.subscription.qos() > 0
+                && ahead > 0
+                && (ahead >= limits.maxLength() / 2
+                    || queued.readyBytes() + bytes > limits.maxBytes() / 2);
+        if (full) {
+          break;
+        }
+        topics.add(topic);
       }
-      String from = MqttTopics.skip(filter, after);
-      next = from.equals(after) ? table.higherEntry(after) : table.ceilingEntry(from);
+      cursor.after = topic;
+      String from = MqttTopics.skip(filter, topic);
+      next = from.equals(topic) ? table.higherEntry(topic) : table.ceilingEntry(from);
     }
     if (next == null) {
-      pending.remove();
-      after = "";
+      pending.remove(cursor.subscription.name());
     }
-    new Page(subscription, topics, false).send(null, 0);
+    if (full && topics.isEmpty()) {
+      long pauseMs = WHILE_FULL.delayMs(++pauses);
+      client.worker.loop().schedule(() -> guarded(this::nextPage), pauseMs, TimeUnit.MILLISECONDS);
+      awaited.complete(null);
+    } else {
+      pauses = 0;
+      new Page(cursor.subscription, topics, false).send(null, 0);
+    }
+  }
+
+  private void stop() {
+    running = false;
+    awaited.complete(null);
   }
 
   private static long sizeOf(ClientState state) {
@@ -184,7 +269,7 @@ final class RetainedReplay {
       if (!changed.isEmpty()) {
         new Page(subscription, changed, true).send(null, 0);
       } else if (pending.isEmpty()) {
-        done.complete(null);
+        stop();
       } else {
         whenDrained(RetainedReplay.this::nextPage);
       }

@@ -14,6 +14,7 @@ import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.amqp.peer.PeerService;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -45,6 +46,7 @@ final class SessionOwners {
             (old, now) -> {
               if (old instanceof ClientState before
                   && !(now instanceof ClientState after && after.token() == before.token())) {
+                Optional.ofNullable(byToken.get(before.token())).ifPresent(MqttSession::onReplaced);
                 evict(before.token());
               }
             });
@@ -144,7 +146,7 @@ final class SessionOwners {
                   resumes ? record.withQueues(queues) : record,
                   resumes,
                   onEvicted)
-              .claim(token);
+              .claim(token, client::isOpen);
     }
     return claimed.exceptionallyComposeAsync(
         failure ->
@@ -169,7 +171,7 @@ final class SessionOwners {
   CompletableFuture<Void> settle(
       BrokerWorker worker, SessionId id, SessionRecord record, long token) {
     return new MqttSession(front, worker, id, record, true, () -> {})
-        .claim(token)
+        .claim(token, () -> true)
         .thenCompose(MqttSession::release);
   }
 }

@@ -3,9 +3,7 @@ package io.castellan.server.mqtt;
 import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definitions;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -16,8 +14,7 @@ final class SubscriptionSet {
 
   private final Map<String, Bound> byName = new HashMap<>(2);
 
-  /** Those that a topic cannot be looked up for. Hubs have thousands of the others. */
-  private final Map<String, MqttSubscription> patterns = new LinkedHashMap<>(2);
+  private final FilterIndex index = new FilterIndex();
 
   /** Reads a session's bindings. */
   SubscriptionSet(SessionId id, Definitions definitions, MqttFrontEnd front) {
@@ -38,11 +35,8 @@ final class SubscriptionSet {
   }
 
   void put(MqttSubscription subscription, List<Binding> bindings) {
-    String name = subscription.name();
-    byName.put(name, new Bound(subscription, bindings));
-    if (subscription.isShared() || MqttTopics.hasWildcard(name) || name.contains("*")) {
-      patterns.put(name, subscription);
-    }
+    byName.put(subscription.name(), new Bound(subscription, bindings));
+    index.put(subscription);
   }
 
   Stream<MqttSubscription> all() {
@@ -50,8 +44,10 @@ final class SubscriptionSet {
   }
 
   void remove(String name) {
-    byName.remove(name);
-    patterns.remove(name);
+    Bound removed = byName.remove(name);
+    if (removed != null) {
+      index.remove(removed.subscription);
+    }
   }
 
   List<Binding> bindings(String name) {
@@ -61,18 +57,9 @@ final class SubscriptionSet {
 
   /** Returns the subscriptions of one of the two queues that match a topic. */
   List<MqttSubscription> matching(String topic, int queueQos) {
-    List<MqttSubscription> found = new ArrayList<>(1);
-    Bound exact = byName.get(topic);
-    if (exact != null
-        && exact.subscription.queueQos() == queueQos
-        && !patterns.containsKey(topic)) {
-      found.add(exact.subscription);
-    }
-    for (MqttSubscription pattern : patterns.values()) {
-      if (pattern.queueQos() == queueQos && MqttTopics.matches(pattern.filter(), topic)) {
-        found.add(pattern);
-      }
-    }
+    List<MqttSubscription> found = index.candidates(topic);
+    found.removeIf(
+        each -> each.queueQos() != queueQos || !MqttTopics.matches(each.filter(), topic));
     return found;
   }
 
@@ -85,8 +72,9 @@ final class SubscriptionSet {
 
   /** Returns those whose bindings get a topic, whether or not they match it. */
   List<MqttSubscription> routing(String topic, int queueQos) {
-    return all()
-        .filter(each -> each.queueQos() == queueQos && MqttTopics.isRouted(each.filter(), topic))
-        .toList();
+    List<MqttSubscription> found = index.candidates(topic);
+    found.removeIf(
+        each -> each.queueQos() != queueQos || !MqttTopics.isRouted(each.filter(), topic));
+    return found;
   }
 }

@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.MemoryLog;
@@ -31,6 +32,7 @@ import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.Await;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.mqtt.MqttConnAckMessage;
+import io.netty.handler.codec.mqtt.MqttConnAckVariableHeader;
 import io.netty.handler.codec.mqtt.MqttConnectReturnCode;
 import io.netty.handler.codec.mqtt.MqttMessage;
 import io.netty.handler.codec.mqtt.MqttMessageBuilders;
@@ -57,6 +59,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * What needs two nodes, their clock, or single packets. Parity with the originals is tested apart.
@@ -264,15 +268,18 @@ class MqttFrontEndTest {
   }
 
   @Test
-  void aLoginThatOutlastsItsClientLeavesNoSession() throws Exception {
+  void aLoginThatOutlastsItsClientLeavesNoSessionAndSendsNoWill() throws Exception {
+    MqttPeer watcher = guest().subscribe("will/+", 0);
     MemoryLog log = cluster.log("__amqp_definitions", 0);
     log.hold();
     MqttPeer gone = open(0);
-    gone.send(session("d", 100).build());
+    gone.send(withWill("d", 0).build());
     gone.endOutput();
     gone.awaitClose();
     log.release();
     assertFalse(open(0).connect(session("d", 100)));
+    guest().publish("will/end", "", false);
+    assertEquals("will/end=", watcher.receive());
   }
 
   @Test
@@ -353,8 +360,7 @@ class MqttFrontEndTest {
     assertEquals(1001, definitions().table("/", SessionId.TABLE).size());
   }
 
-  @Test
-  void aRetainedMessageWithoutRoomFailsAlone() throws Exception {
+  private void restartWithLittleMemory() throws Exception {
     cluster.stop(0);
     cluster.start(
         0,
@@ -366,6 +372,61 @@ class MqttFrontEndTest {
             "vm_memory_high_watermark.absolute",
             "16MiB"));
     cluster.server(0).broker().alarms().setMemoryWatermark(1);
+  }
+
+  @Test
+  void aFullStoreKeepsNoValueThatAWillHasTakenBack() throws Exception {
+    restartWithLittleMemory();
+    String large = "x".repeat(5000);
+    MqttPeer watcher = guest().subscribe("will/+", 0);
+    MqttPeer brief = connect(0, withWill("brief", 0).willRetain(true));
+    MqttPeer wordy =
+        connect(0, withWill("wordy", 0).willRetain(true).willMessage(large.getBytes(UTF_8)));
+    for (String topic : List.of("will/brief", "will/wordy")) {
+      brief.publish(topic, "1", true);
+      assertEquals(topic + "=1", watcher.receive());
+    }
+    MqttPeer job = guest();
+    int topics = 0;
+    for (int size : List.of(500_000, 30_000, 1)) {
+      do {
+        job.send(message("job/" + topics++, "x".repeat(size), 1).retained(true).build());
+      } while (job.reason(PUBACK) != 0x97);
+    }
+
+    brief.close();
+    assertEquals("will/brief=gone", watcher.receive());
+    wordy.close();
+    assertEquals("will/wordy=" + large, watcher.receive());
+    MqttPeer late = guest().subscribe("will/+", 0);
+    assertEquals("will/brief=gone", late.receive());
+    late.subscribe("nothing more", 0);
+  }
+
+  @Test
+  void aLoginWithoutRoomIsNotCalledUnauthorized() throws Exception {
+    restartWithLittleMemory();
+    MqttConnectReturnCode code;
+    do {
+      MqttPeer device = open(0);
+      device.send(
+          MqttMessageBuilders.connect()
+              .protocolVersion(MqttVersion.MQTT_3_1_1)
+              .clientId("device" + peers.size())
+              .willFlag(true)
+              .willTopic("will")
+              .willMessage(new byte[65_000])
+              .build());
+      var header =
+          (MqttConnAckVariableHeader) device.expect(MqttMessageType.CONNACK).variableHeader();
+      code = header.connectReturnCode();
+    } while (code == MqttConnectReturnCode.CONNECTION_ACCEPTED);
+    assertEquals(MqttConnectReturnCode.CONNECTION_REFUSED_SERVER_UNAVAILABLE, code);
+  }
+
+  @Test
+  void aRetainedMessageWithoutRoomFailsAlone() throws Exception {
+    restartWithLittleMemory();
     MqttPeer writer = guest();
     MemoryLog log = cluster.log("__amqp_definitions", 0);
     log.hold();
@@ -455,6 +516,43 @@ class MqttFrontEndTest {
   }
 
   @Test
+  void theLogGivesTheKeyForABindingInMqttsNotation() throws Exception {
+    guest().subscribe("v1.0/#", 0);
+    try (var amqp = cluster.connect(0)) {
+      var channel = amqp.createChannel();
+      channel.queueDeclare("q", true, false, false, null);
+      channel.queueBind("q", "amq.direct", "plant/#");
+      for (String key :
+          List.of("plant.#", "plant/#", "plant/+/a", "plant/a", "plant.+.b", "c++.#")) {
+        channel.queueBind("q", "amq.topic", key);
+      }
+    }
+    assertEquals(
+        List.of("plant.#", "plant.*.a", "plant.a", "plant.*.b"),
+        bugs.lines().stream()
+            .filter(line -> line.contains("bind with"))
+            .map(line -> line.replaceAll(".*bind with '(.*)'.*", "$1"))
+            .toList());
+  }
+
+  @Test
+  void aRetainedValueWithQos0IsCurrentWithoutWaitingForTheDisk() throws Exception {
+    MqttPeer sensor = guest();
+    sensor.publish("t", "0", true);
+    MqttPeer live = guest().subscribe("t", 0);
+    assertEquals("t=0", live.receive());
+    MqttPeer late = guest().subscribe("other", 0);
+    MemoryLog log = cluster.log("__amqp_definitions", 0);
+    int before = log.records().size();
+    for (int i = 1; i <= 200; i++) {
+      sensor.send(message("t", "" + i, 0).retained(true).build());
+      assertEquals("t=" + i, live.receive());
+    }
+    assertTrue(log.records().size() - before < 50);
+    assertEquals("t=200", late.subscribe("t", 0).receive());
+  }
+
+  @Test
   void duringAnAlarmRetainedMessagesAreNotQueued() throws Exception {
     guest().publish("t", "x", true);
     cluster.server(0).broker().alarms().forceDisk(true);
@@ -476,6 +574,37 @@ class MqttFrontEndTest {
       for (int i = 100; i < 200; i++) {
         assertEquals("r/" + i + "=" + payload, reader.receive());
       }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "max-length, 20, drop-head",
+    "max-length, 1, reject-publish",
+    "max-length-bytes, 50, drop-head"
+  })
+  void aLengthLimitDoesNotCutTheRetainedMessages(String key, int limit, String overflow)
+      throws Exception {
+    FieldTable limits =
+        FieldTable.EMPTY.with(key, FieldValue.of(limit)).with("overflow", FieldValue.of(overflow));
+    change(
+        new Change.Put(new Definition.Policy("/", "short", false, "^mqtt-", "queues", 0, limits)));
+    MqttPeer writer = guest();
+    for (int i = 100; i < 200; i++) {
+      writer.publish("r/" + i, "x", true);
+    }
+
+    MqttPeer reader = guest().subscribe("r/+", 1);
+    List<Integer> held = new ArrayList<>();
+    for (int i = 100; i < 110; i++) {
+      held.add(reader.delivery().variableHeader().packetId());
+    }
+    reader.publish("is answered before any acknowledgement", "", false);
+    for (int packetId : held) {
+      reader.ack(PUBACK, packetId);
+    }
+    for (int i = 110; i < 200; i++) {
+      assertEquals("r/" + i + "=x", reader.receive());
     }
   }
 

@@ -1,8 +1,10 @@
 package io.castellan.server.mqtt;
 
+import static io.castellan.server.mqtt.MqttPeer.message;
 import static io.castellan.server.mqtt.MqttPeer.session;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -38,6 +40,8 @@ import javax.net.SocketFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What needs a node with TLS, with the management API, or with a faulty link. */
 @Tag("slow")
@@ -85,6 +89,40 @@ class MqttNodeTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, 1", "1, 0"})
+  void aQos0DeliveryToASilentNodeHoldsUpNoPublisher(int subscribedQos, int publishedQos)
+      throws Exception {
+    try (MemoryCluster cluster = new MemoryCluster(root);
+        MqttPeer writer = new MqttPeer(start(cluster, 0, Map.of()));
+        MqttPeer dashboard = new MqttPeer(start(cluster, 1, Map.of()))) {
+      writer.connect(session("writer", 0));
+      dashboard.connect(session("dashboard", 0));
+      dashboard.subscribe("t", subscribedQos);
+      writer.publish("t", "before", false);
+      assertEquals("t=before", dashboard.receive());
+
+      cluster.holdLinks(true);
+      String large = "x".repeat(1 << 20);
+      for (int i = 0; i < 10; i++) {
+        if (publishedQos == 0) {
+          writer.send(message("t", i + large, 0).build());
+        }
+        writer.publish(publishedQos == 0 ? "unwatched" : "t", i + large, false);
+      }
+      cluster.holdLinks(false);
+
+      // What fits in the bound arrives late, and the rest is dropped.
+      for (int i = 0; i < 4; i++) {
+        assertEquals("t=" + i + large, dashboard.receive());
+      }
+      Await.strictly(
+          "the stall has ended", () -> cluster.server(0).broker().memory().writes.used() == 0);
+      writer.publish("t", "after", false);
+      assertEquals("t=after", dashboard.receive());
+    }
+  }
+
   @Test
   void theCertificateDecidesTheClientIdAlsoForAPasswordLogin() throws Exception {
     TestIdentity identity = TestIdentity.create(root, "-keyalg EC");
@@ -122,6 +160,44 @@ class MqttNodeTest {
             ((MqttConnAckMessage) other.next()).variableHeader().connectReturnCode());
       }
     }
+  }
+
+  @Test
+  void theAlarmsCheckAndTheMetricsShowAStoreBeforeItIsFull() throws Exception {
+    int api = FreePorts.free();
+    int metrics = FreePorts.free();
+    Map<String, String> keys =
+        Map.of(
+            "RABBITMQ_ENABLED_PLUGINS", "rabbitmq_mqtt,rabbitmq_management,rabbitmq_prometheus",
+            "management.tcp.ip", "127.0.0.1",
+            "management.tcp.port", Integer.toString(api),
+            "prometheus.tcp.ip", "127.0.0.1",
+            "prometheus.tcp.port", Integer.toString(metrics),
+            "vm_memory_high_watermark.absolute", "16MiB");
+    try (MemoryCluster cluster = new MemoryCluster(root);
+        MqttPeer job = new MqttPeer(start(cluster, 0, keys))) {
+      cluster.server(0).broker().alarms().setMemoryWatermark(1);
+      job.connect(session("job", 0));
+      for (int i = 0; i < 10; i++) {
+        job.publish("job/" + i, "x".repeat(500_000), true);
+      }
+
+      String check = get(api, "/api/health/checks/alarms");
+      assertTrue(check.contains("mqtt-retained is 79% full, and vhost '/'"), check);
+      assertTrue(
+          get(metrics, "/metrics")
+              .contains("rabbitmq_mqtt_store_usage_ratio{store=\"mqtt-retained\",} 0.79"));
+    }
+  }
+
+  private static String get(int port, String path) throws Exception {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+            .header("Authorization", AuthorizationHeader.basic("guest:guest"))
+            .build();
+    var response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+    assertEquals(200, response.statusCode());
+    return response.body();
   }
 
   /** Only a message with an origin gets a long key back, so the second round checks the first. */

@@ -1,6 +1,7 @@
 package io.castellan.server.stomp;
 
 import io.castellan.amqp.protocol.AmqpException;
+import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.Topology;
 import io.castellan.server.amqp.config.StompConfig;
@@ -94,7 +95,7 @@ record StompLogin(
     try {
       return ClientLogin.withCertificate(client);
     } catch (AmqpException e) {
-      throw refused("Access refused for the certificate's user");
+      throw refused(e, "Access refused for the certificate's user");
     }
   }
 
@@ -116,8 +117,12 @@ record StompLogin(
           ? ClientLogin.implicitly(client, "PLAIN", user, password)
           : ClientLogin.withPassword(client, "PLAIN", user, password);
     } catch (AmqpException e) {
-      throw refused("Access refused for user '" + user + "'");
+      throw refused(e, "Access refused for user '" + user + "'");
     }
+  }
+
+  private static StompException refused(AmqpException login, String detail) {
+    return refused(login.code() == ReplyCode.NOT_ALLOWED ? login.detail() : detail);
   }
 
   private static StompException refused(String detail) {

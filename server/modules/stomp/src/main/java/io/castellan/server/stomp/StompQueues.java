@@ -205,7 +205,11 @@ final class StompQueues {
             durable,
             frame.flag("exclusive", kind == Kind.QUEUE ? !durable : kind == Kind.EXCHANGE),
             frame.flag("auto-delete", kind != Kind.QUEUE || !durable),
-            arguments(frame));
+            arguments(frame),
+            // Any other queue may have further consumers.
+            destination.needsBinding()
+                && frame.header("x-queue-name") == null
+                && StompAcks.Mode.of(frame) == StompAcks.Mode.AUTO);
     return topology
         .declareQueue(access, declaration, client.exclusives)
         .thenApply(Topology.Declared::queue);

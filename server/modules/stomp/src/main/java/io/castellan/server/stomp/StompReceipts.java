@@ -66,8 +66,13 @@ final class StompReceipts {
 
   private void onStored(Pending receipt, boolean ok) {
     if (!ok) {
-      // STOMP has no negative receipt. RabbitMQ also closes without a frame.
-      connection.abort("a queue has rejected a message");
+      // STOMP has no negative receipt.
+      String reason = "a queue or stream has rejected the message";
+      connection.reply(
+          StompException.fatal("Message rejected", reason)
+              .toFrame()
+              .with("receipt-id", receipt.id));
+      connection.abort(reason);
     }
     receipt.stored = true;
     while (!pending.isEmpty() && pending.element().stored) {

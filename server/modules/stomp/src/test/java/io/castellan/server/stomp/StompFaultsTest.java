@@ -471,24 +471,44 @@ class StompFaultsTest {
         "full", true, false, false, Map.of("x-max-length", 0, "x-overflow", "reject-publish"));
     RawStompClient client = connect().send("BEGIN transaction:t");
     client.write(frame("SEND destination:/amq/queue/full transaction:t", "").repeat(2));
-    assertNull(client.send("COMMIT transaction:t receipt:1").read());
+    StompFrame error = client.send("COMMIT transaction:t receipt:1").expect("ERROR");
+    assertEquals("Message rejected", error.header("message"));
+    assertEquals("1", error.header("receipt-id"));
+    assertNull(client.read());
   }
 
+  /** On a node of its own, because the shared one may still be freeing another test's messages. */
   @Test
-  void openTransactionCountsAgainstTheBudget() throws Exception {
-    StateBudget budget = server.broker().budget().budget();
-    RawStompClient client = connect().send("BEGIN transaction:t");
-    String send = frame("SEND destination:budget transaction:t", "x".repeat(500_000));
-    long before = budget.used(StateKind.MESSAGES);
-    client.write(send.repeat(4)).call("BEGIN transaction:other");
-    Await.strictly(() -> budget.used(StateKind.MESSAGES) > before + 1_500_000);
-    try (StateBudget.Account rest = budget.open(StateKind.MESSAGES)) {
-      rest.add(budget.limit());
-      client.write(frame("BEGIN transaction:more", "x".repeat(1000)));
-      assertTrue(client.expectFatal("precondition_failed").contains("no room"));
+  void openTransactionCountsAgainstTheBudget(@TempDir Path root) throws Exception {
+    try (MemoryCluster own =
+        new MemoryCluster(root).withFrontEnds((plugin, broker) -> new StompFrontEnd(broker))) {
+      AmqpServer node =
+          own.start(
+              0,
+              Map.of(
+                  "RABBITMQ_ENABLED_PLUGINS",
+                  Plugins.STOMP,
+                  "stomp.listeners.tcp.default",
+                  "127.0.0.1:0"));
+      StateBudget.Scope budget = node.broker().budget();
+      RawStompClient client =
+          clients.add(new RawStompClient(node.addresses(ClientKind.STOMP).get(0)));
+      client.send("CONNECT accept-version:1.2").expect("CONNECTED");
+      client.send("BEGIN transaction:t");
+      String send = frame("SEND destination:budget transaction:t", "x".repeat(500_000));
+      long before = budget.used(StateKind.MESSAGES);
+      client.write(send.repeat(4)).call("BEGIN transaction:other");
+      Await.strictly(() -> budget.used(StateKind.MESSAGES) > before + 1_500_000);
+      try (StateBudget.Account rest = budget.open(StateKind.MESSAGES)) {
+        rest.add(budget.budget().limit());
+        client.write(frame("BEGIN transaction:more", "x".repeat(1000)));
+        assertTrue(client.expectFatal("precondition_failed").contains("no room"));
+      }
+      Await.strictly(() -> budget.used(StateKind.MESSAGES) < before + 500_000);
+      try (Connection reader = own.connect(0)) {
+        assertEquals(0, reader.createChannel().messageCount("budget"));
+      }
     }
-    Await.strictly(() -> budget.used(StateKind.MESSAGES) < before + 500_000);
-    assertEquals(0, channel.messageCount("budget"));
   }
 
   @Test

@@ -4,6 +4,7 @@ import static io.castellan.server.stomp.RawStompClient.frame;
 import static io.castellan.server.stomp.RawStompClient.text;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.amqp.AmqpServer;
 import io.castellan.server.amqp.MemoryCluster;
@@ -148,9 +149,19 @@ class StompSettingsTest {
         "CONNECTED", overWebSocket("CONNECT login:app passcode:secret", Map.of("Origin", FOREIGN)));
   }
 
+  @Test
+  void pageThatIsRefusedForItsOriginIsToldSo() throws Exception {
+    String error = respond("CONNECT", Map.of("Origin", FOREIGN));
+    assertTrue(error.contains(FOREIGN + ", which is not in web_stomp.allow_origins"), error);
+  }
+
   /** Returns the command of the response to a first frame. */
   private static String overWebSocket(String head, Map<String, String> httpHeaders)
       throws Exception {
+    return respond(head, httpHeaders).split("\n", 2)[0];
+  }
+
+  private static String respond(String head, Map<String, String> httpHeaders) throws Exception {
     CompletableFuture<String> response = new CompletableFuture<>();
     WebSocket.Listener listener =
         new WebSocket.Listener() {
@@ -167,7 +178,7 @@ class StompSettingsTest {
         builder.buildAsync(URI.create("ws://127.0.0.1:" + port + "/ws"), listener).get();
     try {
       socket.sendText(frame(head, ""), true).get();
-      return response.get(1, TimeUnit.MINUTES).split("\n", 2)[0];
+      return response.get(1, TimeUnit.MINUTES);
     } finally {
       socket.abort();
     }

@@ -55,7 +55,7 @@ public final class BlockingMqtt implements AutoCloseable {
   /** The flags of a PUBLISH. */
   static final int RETAIN = 1;
 
-  static final int QOS_1 = 2;
+  public static final int QOS_1 = 2;
   static final int DUP = 8;
 
   private static final List<PacketType> TYPES = List.of(PacketType.values());
@@ -120,7 +120,7 @@ public final class BlockingMqtt implements AutoCloseable {
     await(PacketType.PUBACK);
   }
 
-  void sendPublish(int id, int flags, String topic, String payload) throws IOException {
+  public void sendPublish(int id, int flags, String topic, String payload) throws IOException {
     putText(topic);
     body.putShort((short) id);
     putNoProperties();

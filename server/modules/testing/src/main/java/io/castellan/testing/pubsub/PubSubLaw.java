@@ -6,6 +6,7 @@ import java.util.List;
 /** The parts of the law. Each history removes what it has created, so a server keeps nothing. */
 public enum PubSubLaw {
   MQTT_DELIVERY,
+  MQTT_ORDER,
   MQTT_RETAINED,
   MQTT_SESSION,
   MQTT_WILL,
@@ -28,6 +29,7 @@ public enum PubSubLaw {
     try (history) {
       switch (this) {
         case MQTT_DELIVERY -> new MqttDeliveryLaw(history).check();
+        case MQTT_ORDER -> new MqttOrderLaw(history).check();
         case MQTT_RETAINED -> new MqttRetainedLaw(history).check();
         case MQTT_SESSION -> new MqttSessionLaw(history).check();
         case MQTT_WILL -> new MqttWillLaw(history).check();

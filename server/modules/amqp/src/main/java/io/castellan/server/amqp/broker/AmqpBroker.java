@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.castellan.server.amqp.catalog.Catalog;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.catalog.MemberTracker;
+import io.castellan.server.amqp.catalog.NodeLease;
 import io.castellan.server.amqp.catalog.ShardHealth;
 import io.castellan.server.amqp.catalog.SnapshotPolicy;
 import io.castellan.server.amqp.config.AmqpConfig;
@@ -86,6 +87,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   private final ExchangeRouter router;
   private final MemberTracker members;
   private final ClusterMembership membership;
+  private final NodeLease lease;
   private final Shards shards;
   private final Relay.Sessions sessions;
   private final Alarms alarms;
@@ -102,6 +104,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   private final MessageMemory memory = MessageMemory.ofJvm();
   private final AtomicBoolean refreshQueued = new AtomicBoolean();
   private volatile @Nullable String blockedReason;
+  private volatile @Nullable RetainedImport retainedImport;
   private volatile Set<String> traced = Set.of();
   private volatile Set<String> loopbackUsers;
   private volatile Set<String> plugins;
@@ -160,6 +163,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
             alarms.memoryLimit(),
             new SnapshotPolicy(alarms::diskFree));
     membership = new ClusterMembership(self, cluster, peers, catalog, members, control);
+    lease = new NodeLease(peers, catalog, members, clock);
     directReplies = new DirectReplies(cluster, peers, memory);
     shards = resources.add(new Shards(cluster, peers, self, this, budget, clock, onFailure));
     catalog.listen(router::onChange);
@@ -272,6 +276,7 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
     if (closed) {
       return;
     }
+    lease.tick();
     boolean wasStalled = stalled;
     stalled = shards.isAnyStalled();
     if (ticks++ % TICKS_PER_BEAT == 0) {
@@ -454,13 +459,18 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   }
 
   @Override
+  public void markConsumed(Definition.Queue queue) {
+    catalog.submit(new Change.SetArguments(queue.id(), queue.arguments(), true));
+  }
+
+  @Override
   public CompletableFuture<Boolean> retire(QueueDeletion deletion) {
     return catalog.submit(new Change.Delete(deletion.stored().key()));
   }
 
   @Override
   public CompletableFuture<Boolean> syncDefinitions() {
-    return catalog.submit(new Change.DeleteQueue(0)); // No queue has that id.
+    return catalog.sync();
   }
 
   @Override
@@ -501,6 +511,15 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
   @Override
   public Definitions definitions() {
     return catalog.definitions();
+  }
+
+  /** Returns null unless MQTT has started on this node, and retains messages. */
+  public @Nullable RetainedImport retainedImport() {
+    return retainedImport;
+  }
+
+  public void setRetainedImport(RetainedImport retainedImport) {
+    this.retainedImport = retainedImport;
   }
 
   public AmqpConfig config() {
@@ -545,6 +564,10 @@ public final class AmqpBroker implements ShardHost, AutoCloseable {
 
   public ClusterMembership membership() {
     return membership;
+  }
+
+  public NodeLease lease() {
+    return lease;
   }
 
   public Shards shards() {

@@ -39,9 +39,23 @@ import org.jspecify.annotations.Nullable;
 public final class Topology {
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** What a client declares. An empty name asks for a generated one. */
+  /**
+   * What a client declares. An empty name asks for a generated one.
+   *
+   * @param atMostOnce see {@link Queue#atMostOnce}. A replicated queue ignores it
+   */
   public record Declaration(
-      String name, boolean durable, boolean exclusive, boolean autoDelete, FieldTable arguments) {}
+      String name,
+      boolean durable,
+      boolean exclusive,
+      boolean autoDelete,
+      FieldTable arguments,
+      boolean atMostOnce) {
+    public Declaration(
+        String name, boolean durable, boolean exclusive, boolean autoDelete, FieldTable arguments) {
+      this(name, durable, exclusive, autoDelete, arguments, false);
+    }
+  }
 
   public record Declared(Queue queue, QueueStats stats) {}
 
@@ -198,9 +212,9 @@ public final class Topology {
             broker
                 .shards()
                 .choose(
-                    type,
-                    replicated,
-                    locator == null || "client-local".equals(locator.asString())));
+                    type, replicated, locator == null || "client-local".equals(locator.asString())),
+            declaration.atMostOnce && !replicated,
+            false);
     if (declaration.name.isEmpty() && type != QueueType.CLASSIC) {
       Arguments.check(wanted);
       throw new AmqpException(

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -116,7 +117,8 @@ public final class Catalog {
     this.account = budget.open(StateKind.QUEUES);
     this.clientAccount = budget.open(StateKind.CLIENT_STATE);
     this.limits = new ClientStateLimits(budget.budget(), memoryAlarmBytes);
-    this.writer = new CatalogWriter(cluster, peers, members, lane, policy, limits, this::follow);
+    this.writer =
+        new CatalogWriter(definitions, cluster, peers, members, lane, policy, limits, this::follow);
     peers.serve(
         CatalogWriter.UPDATE,
         (link, update) -> CompletableFuture.supplyAsync(() -> receive(link, update), lane));
@@ -127,6 +129,10 @@ public final class Catalog {
 
   public Definitions definitions() {
     return definitions;
+  }
+
+  public ClientStateLimits limits() {
+    return limits;
   }
 
   public void listen(Listener listener) {
@@ -144,6 +150,7 @@ public final class Catalog {
     follow();
     restateMember();
     parts.forgetClosedLinks();
+    limits.logWarnings(definitions);
   }
 
   /**
@@ -198,6 +205,11 @@ public final class Catalog {
    * @return whether anything changed. Fails with an {@link AmqpException}
    */
   public CompletableFuture<Boolean> submit(Change change) {
+    return submit(change, () -> true);
+  }
+
+  /** Makes a change, but fails before any attempt at which it is no longer wanted. */
+  public CompletableFuture<Boolean> submit(Change change, BooleanSupplier isWanted) {
     if (change instanceof Change.Join join) {
       joined = join.member();
     }
@@ -217,11 +229,17 @@ public final class Catalog {
     }
     CompletableFuture<Boolean> result = new CompletableFuture<>();
     long deadlineMs = lane.clock().monotonicMs() + TIMEOUT_MS;
-    lane.execute(() -> begin(change, deadlineMs, result));
+    lane.execute(() -> begin(change, deadlineMs, isWanted, result));
     return result;
   }
 
-  private void begin(Change change, long deadlineMs, CompletableFuture<Boolean> result) {
+  /** Completes once this node has every change that the writer had when it was asked. */
+  public CompletableFuture<Boolean> sync() {
+    return submit(new Change.DeleteQueue(0)); // No queue has that id.
+  }
+
+  private void begin(
+      Change change, long deadlineMs, BooleanSupplier isWanted, CompletableFuture<Boolean> result) {
     // The caller may complete its own future, on any thread. This one completes on the lane.
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     unfinished++;
@@ -247,12 +265,12 @@ public final class Catalog {
             lane,
             () -> {
               waiting.remove(fenced.fence(), lease);
-              attempt(change, deadlineMs, done);
+              attempt(change, deadlineMs, isWanted, done);
             });
         return;
       }
     }
-    attempt(change, deadlineMs, done);
+    attempt(change, deadlineMs, isWanted, done);
   }
 
   private long retryMs() {
@@ -260,10 +278,15 @@ public final class Catalog {
   }
 
   /** Every change is idempotent, so one whose response was lost can be sent again. */
-  private void attempt(Change change, long deadlineMs, CompletableFuture<Boolean> result) {
+  private void attempt(
+      Change change, long deadlineMs, BooleanSupplier isWanted, CompletableFuture<Boolean> result) {
     Link link = writerLink();
     long leftMs = deadlineMs - lane.clock().monotonicMs();
-    if (leftMs <= 0) {
+    if (!isWanted.getAsBoolean()) {
+      result.completeExceptionally(
+          new AmqpException(ReplyCode.CONNECTION_FORCED, "the change is no longer wanted"));
+      return;
+    } else if (leftMs <= 0) {
       result.completeExceptionally(
           new AmqpException(
               ReplyCode.INTERNAL_ERROR,
@@ -276,7 +299,8 @@ public final class Catalog {
       result.completeExceptionally(refusal);
       return;
     }
-    Runnable again = () -> lane.schedule(retryMs(), () -> attempt(change, deadlineMs, result));
+    Runnable again =
+        () -> lane.schedule(retryMs(), () -> attempt(change, deadlineMs, isWanted, result));
     if (link == null) {
       again.run();
       return;

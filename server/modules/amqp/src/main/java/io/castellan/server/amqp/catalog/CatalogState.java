@@ -27,6 +27,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +55,7 @@ final class CatalogState {
 
   private static final int MAX_PADDING = 50_000;
   private static final long EMPTY_PERIOD_MS = 60_000;
+  private static final long DEFERRAL_MS = 2000;
 
   /** Client state of this size is on disk once, like a message in a queue, and not three times. */
   private static final int BULKY_BYTES = 4096;
@@ -72,6 +74,13 @@ final class CatalogState {
   /** The sizes of the records that the log lacks. A queue comes before its bindings. */
   private final Map<Definition.Key, Integer> unlogged = new LinkedHashMap<>();
 
+  /**
+   * The retained messages of which the log has an older value. An fsync writes a whole page, so a
+   * value that changes many times a second would wear out a small device's disk. Invariant: they
+   * are logged before any later change, and before the period ends.
+   */
+  private final Set<Definition.Key> deferred = new LinkedHashSet<>();
+
   private final List<RecordLog.Entry> records = new ArrayList<>();
   private final List<Edit> edits = new ArrayList<>();
   private long bytes;
@@ -81,6 +90,8 @@ final class CatalogState {
   private long periodEnd;
   private long unloggedBytes;
   private long periodUsedMs;
+  private long deferredBytes;
+  private long deferredSinceMs;
   private boolean checksummed;
 
   /** The keys that the snapshot has yet to copy, or null if none is being taken. */
@@ -119,20 +130,29 @@ final class CatalogState {
   boolean apply(Change change, BooleanSupplier allFollow) {
     boolean exclusive =
         change instanceof Change.Create create && mayBeUnlogged(create.definition());
+    boolean deferrable = change instanceof Change.Fenced fenced && mayBeDeferred(fenced);
+    if (!deferrable || deferredBytes > policy.batchBytes()) {
+      logDeferred();
+    }
     if (ChangeRules.isAboutMembers(change)) {
       // Invariant: the log's members are the runs that have followed its period from the start.
       endPeriod();
-    } else if (exclusive && period == NONE && allFollow.getAsBoolean()) {
+    } else if ((exclusive || deferrable) && period == NONE && allFollow.getAsBoolean()) {
       period = endOffset;
       log(CatalogMark.PERIOD.set(period));
     } else if (latest.sequence() == Definitions.MAX_SEQUENCE) {
       log(List.of(NO_OP));
     }
     boolean addsUnlogged = exclusive && period != NONE;
+    boolean defers = deferrable && period != NONE;
     long revision = latest.revision();
-    List<Edit> made = ChangeRules.apply(latest, change, addsUnlogged);
+    List<Edit> made = ChangeRules.apply(latest, change, addsUnlogged || defers);
     if (made.isEmpty()) {
       return false;
+    } else if (defers) {
+      made.forEach(edit -> defer(edit.key()));
+      edits.addAll(made);
+      latest.setRevision(revision + 1);
     } else if (addsUnlogged || made.stream().allMatch(this::removesUnlogged)) {
       for (Edit edit : made) {
         if (addsUnlogged) {
@@ -192,12 +212,33 @@ final class CatalogState {
             && source.autoDelete());
   }
 
+  private boolean mayBeDeferred(Change.Fenced change) {
+    return change.deferrable()
+        && change.deleted().isEmpty()
+        && change.stored().stream().allMatch(state -> live.contains(state.key()));
+  }
+
+  private void defer(Definition.Key key) {
+    deferred.add(key);
+    deferredBytes += ((ClientState) requireNonNull(latest.get(key))).value().length;
+  }
+
+  private void logDeferred() {
+    for (Definition.Key key : deferred) {
+      write(key, VALUES.toBytes(requireNonNull(latest.get(key))), false);
+      edits.add(NO_OP);
+    }
+    deferred.clear();
+    deferredBytes = 0;
+  }
+
   private boolean removesUnlogged(Edit edit) {
     return edit instanceof Removed && unlogged.containsKey(edit.key());
   }
 
   /** Logs all that only the nodes' memory has, if an unlogged period is open. */
   void endPeriod() {
+    logDeferred();
     if (CatalogMark.PERIOD.in(latest) == NONE) {
       return;
     }
@@ -211,9 +252,18 @@ final class CatalogState {
     periodEnd = endOffset;
   }
 
-  /** Ends a period that has long been empty, so that no later writer waits to recall it. */
+  /**
+   * Logs deferred values that are due. Ends a period that has long been empty, so that no later
+   * writer waits to recall it.
+   */
   void expirePeriod(long nowMs) {
-    if (period == NONE || !unlogged.isEmpty()) {
+    if (deferred.isEmpty()) {
+      deferredSinceMs = nowMs;
+    } else if (nowMs - deferredSinceMs >= DEFERRAL_MS) {
+      logDeferred();
+      deferredSinceMs = nowMs;
+    }
+    if (period == NONE || !unlogged.isEmpty() || !deferred.isEmpty()) {
       periodUsedMs = nowMs;
     } else if (nowMs - periodUsedMs >= EMPTY_PERIOD_MS) {
       endPeriod();
@@ -229,8 +279,20 @@ final class CatalogState {
    * Ends the period that an earlier writer left open.
    *
    * @param recalled a member's exclusive queues and then their bindings, or empty if they are lost
+   * @param copy this node's definitions, which have all that was confirmed in a period that they
+   *     know
    */
-  void recover(Optional<List<Definition>> recalled) {
+  void recover(Optional<List<Definition>> recalled, Definitions copy) {
+    long open = CatalogMark.PERIOD.in(latest);
+    if (open != NONE && open == CatalogMark.PERIOD.in(copy)) {
+      // A copy that has seen a key's last record, and has another value, has a deferred one.
+      copy.all(ClientState.class)
+          .filter(state -> state.table().equals(ClientState.RETAINED))
+          .filter(state -> live.endsBefore(state.key(), copy.version()))
+          .filter(state -> !state.equals(latest.get(state.key())))
+          .filter(state -> latest.vhost(state.vhost()) != null)
+          .forEach(state -> log(new Change.Put(state)));
+    }
     if (recalled.isEmpty()) {
       log(CatalogMark.LOST_PERIOD.set(CatalogMark.PERIOD.in(latest)));
     }

@@ -96,6 +96,7 @@ final class CatalogWriter {
 
   private static final long RETRY_MS = 200;
 
+  private final Definitions copy;
   private final RecordLog records;
   private final PeerLinks peers;
   private final MemberTracker members;
@@ -114,6 +115,7 @@ final class CatalogWriter {
   private boolean backingOff;
 
   CatalogWriter(
+      Definitions copy,
       LogCluster cluster,
       PeerLinks peers,
       MemberTracker members,
@@ -122,6 +124,7 @@ final class CatalogWriter {
       ClientStateLimits limits,
       Runnable onReady) {
     this.records = cluster.log(InternalTopic.DEFINITIONS.topic(), 0);
+    this.copy = copy;
     this.peers = peers;
     this.members = members;
     this.lane = lane;
@@ -193,6 +196,7 @@ final class CatalogWriter {
             records,
             loaded,
             recalled,
+            copy,
             policy,
             limits,
             members,

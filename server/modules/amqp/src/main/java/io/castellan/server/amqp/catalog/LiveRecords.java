@@ -60,6 +60,12 @@ final class LiveRecords {
     return stored.containsKey(key);
   }
 
+  /** Returns whether a key has a value, whose record is before an offset. */
+  boolean endsBefore(Definition.Key key, long offset) {
+    Stored last = stored.get(key);
+    return last != null && last.offset < offset;
+  }
+
   /** Returns the value of an opaque record, or null. */
   byte @Nullable [] verbatim(Definition.Key key) {
     return verbatim.get(key);

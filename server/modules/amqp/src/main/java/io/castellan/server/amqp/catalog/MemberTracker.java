@@ -285,6 +285,16 @@ public final class MemberTracker {
     return beat(brokerId) != null;
   }
 
+  /** Returns whether a member runs, its next beat is not overdue, and its link is open. */
+  boolean isHeard(int brokerId) {
+    Heard last = heard.get(brokerId);
+    return brokerId == cluster.brokerId()
+        || (last != null
+            && last.beat.running
+            && !last.closed
+            && clock.monotonicMs() - last.atMs < OVERDUE_MS);
+  }
+
   /** Like {@link #isRunning}, but false for another member that has not been heard yet. */
   boolean isKnownToRun(int brokerId) {
     return isRunning(brokerId)

@@ -66,6 +66,7 @@ final class WriterTerm {
 
     final List<CompletableFuture<Void>> responses = new ArrayList<>();
     boolean committed;
+    boolean overdue;
     @Nullable ScheduledTaskHandle timeout;
 
     Pending(Batch batch, Set<Link> followers) {
@@ -101,6 +102,10 @@ final class WriterTerm {
   private final List<Early> early = new ArrayList<>();
 
   private boolean attached;
+
+  /** Whether a follower was dropped although it may be serving, and will soon follow again. */
+  private boolean interrupted;
+
   private long inFlightBytes;
   private long committedOffset;
   private long startOffset;
@@ -110,6 +115,7 @@ final class WriterTerm {
       RecordLog records,
       CatalogLoader.Loaded loaded,
       Optional<List<Definition>> recalled,
+      Definitions copy,
       SnapshotPolicy policy,
       ClientStateLimits limits,
       MemberTracker members,
@@ -124,7 +130,7 @@ final class WriterTerm {
     this.onFailure = onFailure;
     state = new CatalogState(loaded, policy, batch -> enqueue(batch, followers));
     latest = state.latest();
-    state.recover(recalled);
+    state.recover(recalled, copy);
     state.deleteAll(loaded.leftovers());
     lane.schedule(FOLLOWER_TIMEOUT_MS, this::onAttached);
   }
@@ -215,7 +221,7 @@ final class WriterTerm {
 
   /** Moves every batch as far as it can go. Runs whenever the lane has drained. */
   void advance() {
-    followers.stream().filter(link -> !link.isOpen()).toList().forEach(this::drop);
+    followers.stream().filter(link -> !link.isOpen()).toList().forEach(this::interrupt);
     if (!attached && latest.all(Member.class).noneMatch(this::isAwaited)) {
       onAttached();
     }
@@ -236,11 +242,23 @@ final class WriterTerm {
     // definitions. A writer that has been replaced achieves neither.
     while (!unconfirmed.isEmpty()
         && unconfirmed.getFirst().awaited.isEmpty()
-        && committedOffset >= state.periodEnd()) {
+        && committedOffset >= state.periodEnd()
+        && !awaitsReturn(unconfirmed.getFirst())) {
       Pending pending = unconfirmed.remove();
       requireNonNull(pending.timeout).cancel();
       pending.responses.forEach(response -> response.complete(null));
     }
+  }
+
+  /** A broken link does not excuse a running member, which gets one timeout to catch up. */
+  private boolean awaitsReturn(Pending next) {
+    interrupted =
+        interrupted
+            && !next.overdue
+            && (latest.all(Member.class).anyMatch(this::isAwaited)
+                || pending()
+                    .anyMatch(each -> each.batch.update().complete() && !each.awaited.isEmpty()));
+    return interrupted;
   }
 
   private void append(Pending pending) {
@@ -292,7 +310,7 @@ final class WriterTerm {
       return;
     }
     if (!applied) {
-      drop(link);
+      interrupt(link);
     } else if (more && followers.contains(link)) {
       progressMs.put(link, lane.clock().monotonicMs());
     }
@@ -303,6 +321,7 @@ final class WriterTerm {
 
   /** Keeps a node that is catching up, because it would start over and might never finish. */
   private void onTimeout(Pending pending) {
+    pending.overdue = true;
     long nowMs = lane.clock().monotonicMs();
     for (Link link : List.copyOf(pending.awaited)) {
       if (progressMs.getOrDefault(link, Long.MIN_VALUE) > nowMs - PART_TIMEOUT_MS) {
@@ -324,6 +343,11 @@ final class WriterTerm {
     progressMs.remove(link);
     pending().forEach(pending -> pending.awaited.remove(link));
     state.endPeriod();
+  }
+
+  private void interrupt(Link link) {
+    interrupted = true;
+    drop(link);
   }
 
   private Stream<Pending> pending() {

@@ -44,6 +44,7 @@ final class ChannelConsumers {
   private final GlobalPrefetch global = new GlobalPrefetch();
   private final UnackedDeliveries unacked;
   private final Map<String, ChannelConsumer> consumers = new LinkedHashMap<>();
+  private Outcome whenClosed = Outcome.ABANDON;
   private int prefetch;
   private long lastTag;
   private @Nullable String replyTag;
@@ -166,7 +167,7 @@ final class ChannelConsumers {
       boolean limited,
       long timeoutMs) {
     if (!channel.isOpen()) {
-      delivery.receipt().settle(Outcome.ABANDON, null);
+      delivery.receipt().settle(whenClosed, null);
       return;
     }
     try {
@@ -176,7 +177,7 @@ final class ChannelConsumers {
       // The exception must not reach the session, which is in the middle of a response that has
       // events for other channels too.
       channel.fail(e);
-      delivery.receipt().settle(Outcome.ABANDON, null);
+      delivery.receipt().settle(whenClosed, null);
       return;
     }
     if (noAck) {
@@ -205,6 +206,9 @@ final class ChannelConsumers {
     Arguments.checkConsumer(queue, consume.arguments());
     if (global.limit() != 0 && queue.type() != QueueType.CLASSIC) {
       throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, queue + " does not support global qos");
+    }
+    if (FieldValue.of(false).equals(consume.arguments().get(Arguments.COUNT_RETURNS))) {
+      whenClosed = Outcome.RELEASE;
     }
     QueueClient.Options options =
         new QueueClient.Options(
@@ -286,7 +290,7 @@ final class ChannelConsumers {
       channel.core.work.expect();
       consumer.cancel().thenRun(() -> channel.core.work.done(true));
     }
-    unacked.requeueAll(Outcome.ABANDON);
+    unacked.requeueAll(whenClosed);
   }
 
   ChannelInfo describe(boolean confirms, int unconfirmed, int uncommitted) {

@@ -9,6 +9,7 @@ import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.Method;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.frontend.ClientLogin;
 import io.castellan.server.amqp.frontend.ClientSocket;
 import io.castellan.server.metrics.CastellanVersion;
@@ -89,6 +90,7 @@ final class ConnectionHandshake {
     properties.put("product", FieldValue.of("RabbitMQ"));
     properties.put("version", FieldValue.of(AmqpBroker.RABBITMQ_VERSION));
     properties.put(RESTORE_QUEUE, FieldValue.of(true));
+    properties.put(Arguments.COUNT_RETURNS, FieldValue.of(true));
     properties.put("x-max-message-size", FieldValue.of(broker.sizeLimit().bytes()));
     String mechanisms = String.join(" ", ConnectionLogin.mechanisms(broker.config(), socket));
     return new ConnectionMethod.Start(0, 9, FieldTable.of(properties), mechanisms, "en_US");

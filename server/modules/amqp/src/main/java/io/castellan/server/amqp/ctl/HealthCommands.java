@@ -166,7 +166,12 @@ final class HealthCommands {
     s.banner("Asking node %s to report any known resource alarms ...", s.node());
     List<Alarm> all = Alarm.inCluster(s);
     if (all.isEmpty()) {
-      s.message("Node %s reported no alarms, local or clusterwide", s.node());
+      StringBuilder warnings = new StringBuilder();
+      s.client()
+          .get(api("health", "checks", "alarms"))
+          .path("warnings")
+          .forEach(warning -> warnings.append("\nWarning: ").append(warning.asText()));
+      s.message("Node %s reported no alarms, local or clusterwide%s", s.node(), warnings);
       return;
     }
     ObjectNode json = JsonMappers.object();

@@ -18,6 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks declarations as RabbitMQ does, with its reply texts. */
 public final class Arguments {
+  /**
+   * A consumer argument, which a server property of the same name offers. If it is false, closing
+   * the consumer's channel does not count towards the delivery limit of its messages.
+   */
+  public static final String COUNT_RETURNS = "x-count-returns";
+
   /** Ten years. */
   public static final long MAX_TTL_MS = 315_360_000_000L;
 

@@ -41,19 +41,39 @@ public sealed interface Change {
   /**
    * Deletes definitions and then stores client state, all or nothing. It is refused with 405 unless
    * the state under a key has this token, or for 0 is absent; with 506 if there is no room for the
-   * state; and with 540 while a member runs an older release.
+   * state; and with 540 while a member runs an older release. With {@code ifAbsent}, state that
+   * exists is not replaced. With {@code deferrable}, no client gets an acknowledgement, so the log
+   * may get it a little after the nodes.
    */
   @WireId("Fenced")
   record Fenced(
       Definition.Key fence,
       long token,
       List<Definition.Key> deleted,
-      List<Definition.ClientState> stored)
-      implements Change {}
+      List<Definition.ClientState> stored,
+      @Tagged(1) boolean ifAbsent,
+      @Tagged(2) boolean deferrable)
+      implements Change {
+    public Fenced(
+        Definition.Key fence,
+        long token,
+        List<Definition.Key> deleted,
+        List<Definition.ClientState> stored) {
+      this(fence, token, deleted, stored, false, false);
+    }
+  }
 
-  /** Replaces the arguments of a queue, as a session does when its expiry changes. */
+  /**
+   * Replaces the arguments of a queue, as a session does when its expiry changes. With {@code
+   * consumed}, it sets {@link Definition.Queue#consumed} instead.
+   */
   @WireId("SetArguments")
-  record SetArguments(long queueId, FieldTable arguments) implements Change {}
+  record SetArguments(long queueId, FieldTable arguments, @Tagged(1) boolean consumed)
+      implements Change {
+    public SetArguments(long queueId, FieldTable arguments) {
+      this(queueId, arguments, false);
+    }
+  }
 
   /** Records that a node has started. In a new cluster, it also creates the defaults. */
   @WireId("Join")

@@ -116,7 +116,7 @@ public final class ChangeRules {
     if ((fence instanceof Definition.ClientState state ? state.token() : 0) == change.token()) {
       change.stored().forEach(this::checkReferences);
       change.deleted().forEach(this::delete);
-      change.stored().forEach(state -> add(state, true));
+      change.stored().forEach(state -> add(state, !change.ifAbsent()));
     } else if (fence == null || !change.stored().contains(fence)) { // Otherwise this is a retry.
       throw new AmqpException(ReplyCode.RESOURCE_LOCKED, "another connection has taken over");
     }
@@ -124,8 +124,12 @@ public final class ChangeRules {
 
   private void setArguments(Change.SetArguments change) {
     Queue queue = definitions.queue(change.queueId());
-    if (queue != null && !queue.arguments().equals(change.arguments())) {
-      Queue changed = queue.withArguments(change.arguments());
+    if (queue == null) {
+      return;
+    }
+    Queue changed =
+        change.consumed() ? queue.asConsumed() : queue.withArguments(change.arguments());
+    if (!changed.equals(queue)) {
       Arguments.check(changed);
       definitions.put(changed);
       edits.add(new Added(changed));

@@ -170,6 +170,9 @@ public sealed interface Definition {
    * @param id assigned at creation, and never reused: the version of the definitions that first had
    *     this queue, or a number above all versions if its declaration was not logged
    * @param owner the id of the connection to which the queue is exclusive, or an empty string
+   * @param atMostOnce whether it is the transient queue of a subscriber that is promised nothing,
+   *     for whose node no publisher waits
+   * @param consumed whether it is durable and auto-delete, and has had a consumer
    */
   @WireId("Queue")
   record Queue(
@@ -181,10 +184,25 @@ public sealed interface Definition {
       boolean autoDelete,
       String owner,
       FieldTable arguments,
-      ShardId shard)
+      ShardId shard,
+      @Tagged(1) boolean atMostOnce,
+      @Tagged(2) boolean consumed)
       implements Definition {
     /** Longer than a name that a client can send, so that the hidden queues collide with none. */
     private static final String HIDDEN_PREFIX = "-".repeat(256);
+
+    public Queue(
+        String vhost,
+        String name,
+        long id,
+        QueueType type,
+        boolean durable,
+        boolean autoDelete,
+        String owner,
+        FieldTable arguments,
+        ShardId shard) {
+      this(vhost, name, id, type, durable, autoDelete, owner, arguments, shard, false, false);
+    }
 
     public static Key key(String vhost, String name) {
       return Key.of("queue", vhost, name);
@@ -214,11 +232,28 @@ public sealed interface Definition {
     }
 
     Queue withArguments(FieldTable changed) {
-      return new Queue(vhost, name, id, type, durable, autoDelete, owner, changed, shard);
+      return new Queue(
+          vhost, name, id, type, durable, autoDelete, owner, changed, shard, atMostOnce, consumed);
+    }
+
+    Queue asConsumed() {
+      return new Queue(
+          vhost, name, id, type, durable, autoDelete, owner, arguments, shard, atMostOnce, true);
     }
 
     Queue withId(long newId) {
-      return new Queue(vhost, name, newId, type, durable, autoDelete, owner, arguments, shard);
+      return new Queue(
+          vhost,
+          name,
+          newId,
+          type,
+          durable,
+          autoDelete,
+          owner,
+          arguments,
+          shard,
+          atMostOnce,
+          consumed);
     }
 
     @Override
@@ -372,6 +407,9 @@ public sealed interface Definition {
   @WireId("ClientState")
   record ClientState(String vhost, String table, String name, long token, byte[] value)
       implements Definition {
+    /** The table of MQTT's retained messages, which has a larger limit and is part of backups. */
+    public static final String RETAINED = "mqtt-retained";
+
     static final String KIND = "client-state";
 
     /** Its objects and map entries on the writer's node, which has two sets of definitions. */

@@ -49,6 +49,7 @@ public final class Definitions {
   private final Map<List<String>, NavigableMap<String, Definition.ClientState>> tables =
       new ConcurrentHashMap<>();
   private final Map<String, Long> tableBytes = new ConcurrentHashMap<>();
+  private final Map<List<String>, Long> vhostTableBytes = new ConcurrentHashMap<>();
   private final Map<String, Map<String, Parameter>> notes = new ConcurrentHashMap<>();
   private volatile long revision = revision(UNKNOWN, 0);
   private volatile long topologyRevision = revision;
@@ -135,6 +136,21 @@ public final class Definitions {
   /** Returns the heap that one kind of client state takes, in all vhosts. */
   public long tableBytes(String table) {
     return tableBytes.getOrDefault(table, 0L);
+  }
+
+  public long tableBytes(String vhost, String table) {
+    return vhostTableBytes.getOrDefault(List.of(vhost, table), 0L);
+  }
+
+  private void countBytes(Definition.ClientState state, long bytes) {
+    tableBytes.merge(state.table(), bytes, Long::sum);
+    vhostTableBytes.merge(
+        List.of(state.vhost(), state.table()), bytes, (a, b) -> a + b == 0 ? null : a + b);
+  }
+
+  /** Returns the kinds of client state that there have been. */
+  public Set<String> tableNames() {
+    return tableBytes.keySet();
   }
 
   /** Returns the internal parameters of a component. */
@@ -274,7 +290,7 @@ public final class Definitions {
               List.of(state.vhost(), state.table()), first -> new ConcurrentSkipListMap<>())
           .put(state.name(), state);
       long before = old instanceof Definition.ClientState earlier ? earlier.heapBytes() : 0;
-      tableBytes.merge(state.table(), state.heapBytes() - before, Long::sum);
+      countBytes(state, state.heapBytes() - before);
     } else if (definition instanceof Member) {
       onMembersChanged();
     } else if (definition instanceof Parameter note && note.vhost().equals(Parameter.INTERNAL)) {
@@ -310,7 +326,7 @@ public final class Definitions {
       tables.computeIfPresent(
           List.of(state.vhost(), state.table()),
           (id, table) -> table.remove(state.name()) != null && table.isEmpty() ? null : table);
-      tableBytes.merge(state.table(), -state.heapBytes(), Long::sum);
+      countBytes(state, -state.heapBytes());
     } else if (old instanceof Member) {
       onMembersChanged();
     } else if (old instanceof Parameter note && note.vhost().equals(Parameter.INTERNAL)) {

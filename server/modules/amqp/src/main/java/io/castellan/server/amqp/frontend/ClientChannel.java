@@ -133,6 +133,7 @@ public final class ClientChannel {
     work.expect();
     Confirm confirm =
         new Confirm(
+            delayed -> client.verdict(confirming, delayed),
             ok -> {
               client.input.countStoring(-bytes);
               whenStored.accept(ok);

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Checks who a client is, in any protocol. Each login returns the user's name, or throws 403. */
+/**
+ * Checks who a client is, in any protocol. Each login returns the user's name, or throws 403, or
+ * 530 for a web page that is refused for its origin.
+ */
 public final class ClientLogin {
   private static final Logger log = LoggerFactory.getLogger(ClientLogin.class);
 
@@ -95,6 +98,15 @@ public final class ClientLogin {
     User user = broker.definitions().user(name);
     WebUpgrade upgrade = client.upgrade();
     String origin = upgrade == null ? null : upgrade.foreignOrigin();
+    // Any site's page can reach this machine through its browser. The refusal names its cause, so
+    // it comes first, and does not tell the page whether a password is right.
+    if (origin != null && (implicit || broker.loopbackUsers().contains(name))) {
+      String cause =
+          "it comes from a page of %s, which is not in web_%s.allow_origins"
+              .formatted(origin, client.kind().protocol());
+      report(client, mechanism, name, cause);
+      throw new AmqpException(ReplyCode.NOT_ALLOWED, "Login was refused because " + cause);
+    }
     String reason;
     if (broker.definitions().areLoginsLocked()) {
       reason = LostRecords.LOCK_REASON;
@@ -102,14 +114,6 @@ public final class ClientLogin {
       reason = "the credentials are wrong";
     } else if (!mayConnectFrom(broker, name, client.peer.getAddress())) {
       reason = "the user can only connect from this machine; see loopback_users";
-    } else if (origin != null && (implicit || broker.loopbackUsers().contains(name))) {
-      // Any site's page can reach this machine through its browser.
-      reason =
-          "it comes from a page of "
-              + origin
-              + ", which is not in web_"
-              + client.kind().protocol()
-              + ".allow_origins";
     } else {
       broker.logins(client.kind().protocol()).add(true);
       return name;
@@ -120,6 +124,15 @@ public final class ClientLogin {
   /** Counts and logs a failed login, and returns the refusal. */
   public static AmqpException refuse(
       ClientSocket client, String mechanism, String user, String reason) {
+    report(client, mechanism, user, reason);
+    return new AmqpException(
+        ReplyCode.ACCESS_REFUSED,
+        "Login was refused using authentication mechanism "
+            + mechanism
+            + ". For details see the broker logfile.");
+  }
+
+  private static void report(ClientSocket client, String mechanism, String user, String reason) {
     client.broker.logins(client.kind().protocol()).add(false);
     log.warn(
         "Refused {} login because {} user={} mechanism={} client={}",
@@ -128,11 +141,6 @@ public final class ClientLogin {
         user,
         mechanism,
         client.peer.getAddress().getHostAddress());
-    return new AmqpException(
-        ReplyCode.ACCESS_REFUSED,
-        "Login was refused using authentication mechanism "
-            + mechanism
-            + ". For details see the broker logfile.");
   }
 
   /** Throws 530 unless a vhost exists, and the user, if any, has permissions in it. */

@@ -8,6 +8,7 @@ import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.broker.ExclusiveQueues;
+import io.castellan.server.amqp.relay.Sender.Verdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.netty.buffer.ByteBuf;
@@ -70,7 +71,13 @@ public final class ClientSocket {
   private @Nullable Future<?> ticker;
   private String vhost = "";
   private String user = "";
-  private boolean open;
+  private volatile boolean open;
+  private int cutOffsAtOpen;
+  private BooleanSupplier replaced = () -> false;
+
+  /** Whether the client has left while a publish that it wanted confirmed was delayed. */
+  private boolean gaveUp;
+
   private long receivedBytes;
   private long deadlineMs = Long.MAX_VALUE;
   private @Nullable String deadlineReason;
@@ -151,6 +158,7 @@ public final class ClientSocket {
    */
   public void open(String vhost, String user, int extraBytes) {
     reserve(CONNECTION_BYTES + extraBytes, "connection");
+    cutOffsAtOpen = registry.cutOffs();
     registry.admit(vhost, user);
     this.vhost = vhost;
     this.user = user;
@@ -158,9 +166,30 @@ public final class ClientSocket {
     deadlineMs = Long.MAX_VALUE;
   }
 
-  /** Returns whether it has been admitted, and has not begun to end. */
+  /** Returns whether it has been admitted, and has not begun to end. Any thread may ask. */
   public boolean isOpen() {
     return open;
+  }
+
+  /** Sets how a protocol with sessions tells that another connection has this one's session. */
+  public void setReplaced(BooleanSupplier replaced) {
+    this.replaced = replaced;
+  }
+
+  /**
+   * Decides on one of the client's publishes, so that it does not follow what the client has since
+   * published through another connection. A client that left without a confirm repeats the message
+   * if it still wants it. Invariant: after one such publish is dropped, so are the later ones,
+   * which would otherwise overtake its repeat.
+   */
+  Verdict verdict(boolean confirming, boolean delayed) {
+    // The lease is read first: it is renewed only after the node has learnt what it has lost.
+    boolean sure = broker.lease().isValid();
+    gaveUp |= confirming && delayed && !socket.isOpen();
+    if ((confirming && gaveUp) || replaced.getAsBoolean() || registry.cutOffs() != cutOffsAtOpen) {
+      return Verdict.DROP;
+    }
+    return sure ? Verdict.SEND : Verdict.WAIT;
   }
 
   /** Counts the heap of something new, or throws 506. */

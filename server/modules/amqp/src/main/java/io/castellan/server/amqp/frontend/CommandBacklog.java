@@ -91,6 +91,10 @@ public final class CommandBacklog {
     }
   }
 
+  public boolean isEmpty() {
+    return backlog.isEmpty();
+  }
+
   /** Removes the commands that wait, and returns them. */
   public List<Object> clear() {
     List<Object> removed = List.copyOf(backlog);

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -63,6 +64,10 @@ public final class Connections {
   private long resumingUntilMs = Long.MIN_VALUE;
   private long minoritySinceMs = Long.MAX_VALUE;
   private volatile boolean isolated;
+
+  /** Rises whenever the node sends all its clients away because the cluster goes on without it. */
+  private final AtomicInteger cutOffs = new AtomicInteger();
+
   private volatile boolean suspended;
   private long lastTickMs = Long.MAX_VALUE;
 
@@ -89,7 +94,7 @@ public final class Connections {
                     info -> info.user().equals(user.name()),
                     "user '" + user.name() + "' is deleted");
               } else if (broker.membership().endsThisRun(old, now)) {
-                close(info -> true, EXPELLED);
+                cutOff(EXPELLED);
               }
             });
   }
@@ -127,8 +132,17 @@ public final class Connections {
             && minoritySinceMs != Long.MAX_VALUE
             && nowMs - minoritySinceMs >= MINORITY_MS;
     if (isolated) {
-      close(info -> true, MINORITY);
+      cutOff(MINORITY);
     }
+  }
+
+  private void cutOff(String reason) {
+    cutOffs.incrementAndGet();
+    close(info -> true, reason);
+  }
+
+  int cutOffs() {
+    return cutOffs.get();
   }
 
   /** Returns whether the node refuses clients because it is cut off from its cluster. */

@@ -6,14 +6,20 @@ import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Counts the memory of a connection's messages, and decides when its socket is read. */
 public final class InputFlow {
+  private static final Logger log = LoggerFactory.getLogger(InputFlow.class);
+
   /** Reading stops at this many bytes that are received but not stored, or replies not sent. */
   private static final int MAX_IN_FLIGHT_BYTES = 1 << 20;
 
   private static final int MAX_REPLY_BYTES = 4 << 20;
+  private static final long WAKE_POLL_MS = 100;
 
   private final ClientSocket client;
   private final PublishMemory intake;
@@ -28,6 +34,13 @@ public final class InputFlow {
   private final Deque<Object> held = new ArrayDeque<>(0);
 
   private boolean blocked;
+
+  /**
+   * Whether all input is held because the node has been paused. The socket is still read, so that
+   * the input of a client that has given up is followed by its end, and discarded.
+   */
+  private boolean waking;
+
   private boolean full;
   private long inFlightBytes;
   private long storingBytes;
@@ -58,13 +71,38 @@ public final class InputFlow {
     blockOnAlarm();
   }
 
-  /** Passes decoded input to the protocol, once no alarm blocks the connection. */
+  /** Passes decoded input to the protocol, once no alarm or pause holds it back. */
   public void receive(Object input) {
-    if (blocked) {
+    if (!waking && mayBeOld()) {
+      waking = true;
+      awaitWaking();
+    }
+    if (blocked || waking) {
       held.add(input);
       countInFlight(client.protocol().sizeOf(input));
     } else {
       client.protocol().handle(input);
+    }
+  }
+
+  /** An isolated node has closed its connections, and must be able to refuse new ones. */
+  private boolean mayBeOld() {
+    return client.broker.lease().hasSlept() && !client.registry.isIsolated();
+  }
+
+  private void awaitWaking() {
+    if (!mayBeOld()) {
+      // In a task, behind those that close the connections which the node has lost.
+      client
+          .worker
+          .loop()
+          .execute(
+              () -> {
+                waking = false;
+                release();
+              });
+    } else if (client.socket.isOpen()) {
+      client.worker.loop().schedule(this::awaitWaking, WAKE_POLL_MS, TimeUnit.MILLISECONDS);
     }
   }
 
@@ -178,7 +216,10 @@ public final class InputFlow {
       client.worker.loop().execute(onRoom);
       onRoom = null;
     }
-    boolean wanted = !client.isOpen() || (room && !intake.isWaiting() && waitingBytes == 0);
+    boolean wanted =
+        client.isOpen()
+            ? room && !intake.isWaiting() && waitingBytes == 0
+            : !waking || inFlightBytes < MAX_IN_FLIGHT_BYTES;
     if (wanted != client.socket.config().isAutoRead()) {
       client.socket.config().setAutoRead(wanted);
     }
@@ -197,12 +238,17 @@ public final class InputFlow {
     if (blocked && client.broker.blockedReason() == null) {
       blocked = false;
       client.protocol().onBlocked(null);
-      for (Object input = held.poll(); input != null; input = held.poll()) {
-        inFlightBytes -= client.protocol().sizeOf(input);
-        client.protocol().handle(input);
-      }
-      updateReading();
+      release();
     }
+  }
+
+  private void release() {
+    while (!blocked && !waking && !held.isEmpty()) {
+      Object input = held.remove();
+      inFlightBytes -= client.protocol().sizeOf(input);
+      client.protocol().handle(input);
+    }
+    updateReading();
   }
 
   private void countBlocked() {
@@ -231,8 +277,14 @@ public final class InputFlow {
     return client.socket.config().isAutoRead() ? "running" : "flow";
   }
 
-  /** Drops what an alarm has held back. */
+  /** Drops what an alarm or a pause has held back. */
   void end() {
+    if (waking && !held.isEmpty()) {
+      log.info(
+          "Discarding what a client sent while this node was paused, because its connection has ended name={} frames={}",
+          client.name(),
+          held.size());
+    }
     held.forEach(input -> inFlightBytes -= client.protocol().sizeOf(input));
     held.clear();
     blocked = false;

@@ -84,8 +84,8 @@ record DeliveryLimit(ImportEndpoint source, SourceQueue queue, long limit, Impor
       from.inspect(queue.name());
       if (count > 0) {
         summary.say(
-            "%s: %d messages at its delivery limit were published to it again, through the default exchange",
-            queue, count);
+            "%s: %d %s at its delivery limit %s published to it again, through the default exchange",
+            queue, count, count == 1 ? "message" : "messages", count == 1 ? "was" : "were");
       }
     } catch (IOException e) {
       summary.leave(

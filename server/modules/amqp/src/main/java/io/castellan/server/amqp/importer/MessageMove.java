@@ -98,7 +98,7 @@ final class MessageMove {
       reportRest();
     } finally {
       closeSource();
-      summary.say("%s %d messages in all", options.dryRun ? "Would import" : "Imported", total);
+      summary.say("%s %s in all", options.dryRun ? "Would import" : "Imported", messages(total));
       if (done < queues.size()) {
         summary.leave(
             queues.get(done) + " and " + (queues.size() - done - 1) + " more",
@@ -125,7 +125,7 @@ final class MessageMove {
       if (total > before) {
         String verb = queue.isStream() ? "copied" : "moved";
         summary.say(
-            "%s: %d messages %s", queue, total - before, options.dryRun ? "to be " + verb : verb);
+            "%s: %s %s", queue, messages(total - before), options.dryRun ? "to be " + verb : verb);
       }
     }
   }
@@ -192,14 +192,17 @@ final class MessageMove {
       if (counts.messageCount() > 0 && !options.dryRun) {
         leave(
             queue,
-            counts.messageCount()
-                + " messages are still ready. Stop its clients, and run the import again");
+            messagesAre(counts.messageCount())
+                + " still ready. Stop its clients, and run the import again");
       } else if (counts.consumerCount() > 0) {
         leave(
             queue,
             "what its "
                 + counts.consumerCount()
-                + " consumers hold. Stop them, and run the import again");
+                + (counts.consumerCount() == 1
+                    ? " consumer holds. Stop it"
+                    : " consumers hold. Stop them")
+                + ", and run the import again");
       } else if (messages != 0 && !queue.isQuorum() && !options.dryRun) {
         leaveTotal(queue, messages);
       }
@@ -213,9 +216,9 @@ final class MessageMove {
         queue,
         messages == SourceInventory.UNKNOWN
             ? "RabbitMQ does not say how many messages it has"
-            : messages
-                + " messages are unacknowledged"
-                + (queue.isQuorum() ? ", or wait for their dead-letter queue" : ""));
+            : messagesAre(messages)
+                + " unacknowledged"
+                + (queue.isQuorum() ? ", or waiting for a dead-letter queue" : ""));
   }
 
   /** Lists a queue once, with the first reason. */
@@ -265,7 +268,7 @@ final class MessageMove {
       return null;
     } catch (IOException e) {
       if (!queue.isStream() && forwarder.duplicates(e) > 0) {
-        summary.say("%s: up to %d messages may be imported twice", queue, forwarder.duplicates(e));
+        summary.say("%s: up to %s may be imported twice", queue, messages(forwarder.duplicates(e)));
       }
       return e;
     } finally {
@@ -360,5 +363,13 @@ final class MessageMove {
     } catch (IOException e) {
       summary.say("The temporary user %s remains in Castellan until the next import", USER);
     }
+  }
+
+  private static String messages(long count) {
+    return count + (count == 1 ? " message" : " messages");
+  }
+
+  private static String messagesAre(long count) {
+    return messages(count) + (count == 1 ? " is" : " are");
   }
 }

@@ -4,6 +4,7 @@ import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.LoginCounters.Counts;
 import io.castellan.server.amqp.broker.PublishCounters;
 import io.castellan.server.amqp.config.Plugins;
+import io.castellan.server.amqp.definition.Definition.ClientState;
 import io.castellan.server.amqp.definition.Definition.Parameter;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.Vhost;
@@ -228,7 +229,9 @@ final class AmqpScrape {
     if (broker.plugins().contains(Plugins.MQTT)) {
       protocols.addAll(List.of("mqtt310", "mqtt311", "mqtt50"));
       addTable("mqtt_sessions", "The cluster's MQTT sessions, connected or not", "mqtt-session");
-      addTable("mqtt_retained_messages", "The cluster's retained MQTT messages", "mqtt-retained");
+      addTable(
+          "mqtt_retained_messages", "The cluster's retained MQTT messages", ClientState.RETAINED);
+      addStores();
     }
     if (broker.plugins().contains(Plugins.STOMP)) {
       protocols.add(ClientKind.STOMP.protocol());
@@ -262,6 +265,30 @@ final class AmqpScrape {
             broker.definitions().all(Vhost.class).map(Vhost::name).toList(),
             vhost -> MetricLabels.of("vhost", vhost))
         .add(name, help, vhost -> broker.definitions().table(vhost, table).size());
+  }
+
+  private void addStores() {
+    List<String> stores = List.of("mqtt-qos2", ClientState.RETAINED, "mqtt-session");
+    addFamily(
+        "mqtt_store_usage_ratio",
+        "How full each of the cluster's MQTT stores is; at 1 its largest vhost is refused",
+        stores.stream()
+            .map(
+                store ->
+                    new MetricsSnapshot.Sample(
+                        MetricLabels.of("store", store),
+                        broker.catalog().limits().usage(broker.definitions(), store)))
+            .toList());
+    new Group<>(
+            broker.definitions().all(Vhost.class).map(Vhost::name).toList(),
+            vhost -> MetricLabels.of("vhost", vhost))
+        .add(
+            "mqtt_store_bytes",
+            "Heap of the cluster's MQTT stores on each node",
+            vhost ->
+                stores.stream()
+                    .mapToLong(store -> broker.definitions().tableBytes(vhost, store))
+                    .sum());
   }
 
   private void addByProtocol(String name, String help, ToLongFunction<String> value) {

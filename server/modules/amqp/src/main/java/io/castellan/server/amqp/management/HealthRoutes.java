@@ -163,7 +163,12 @@ record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
         alarms.add(ManagementJson.object("node", member.name(), "resource", "disk"));
       }
     }
-    return alarms.isEmpty() ? ok() : failed(reason, "alarms", alarms);
+    if (!alarms.isEmpty()) {
+      return failed(reason, "alarms", alarms);
+    }
+    // A full store blocks no publisher, so it must not fail a probe.
+    List<String> warnings = broker.catalog().limits().warnings(broker.definitions());
+    return warnings.isEmpty() ? ok() : ok("warnings", warnings);
   }
 
   private ManagementResponse port(ManagementRequest request) {

@@ -22,6 +22,7 @@ final class ManagementApi {
     new ExchangeRoutes(broker, survey, history).addTo(routes);
     new QueueRoutes(broker, survey, history).addTo(routes);
     new ReplicaRoutes(broker).addTo(routes);
+    new RetainedRoutes(broker).addTo(routes);
     new BindingRoutes(broker).addTo(routes);
     new AmqpMessageRoutes(broker, reporter).addTo(routes);
     new ConnectionRoutes(broker, survey, history).addTo(routes);

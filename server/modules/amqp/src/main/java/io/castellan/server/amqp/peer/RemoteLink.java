@@ -240,7 +240,11 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
       } else if (type == PING) {
         level = (int) id;
       } else if (type == RESPONSE || type == FAILURE) {
-        Call<?> call = requireNonNull(calls.get(id), "a response without a request");
+        Call<?> call = calls.get(id);
+        if (call == null && !isOpen()) {
+          return; // Another thread has closed the link during this read, and failed the calls.
+        }
+        requireNonNull(call, "a response without a request");
         if (type == RESPONSE) {
           call.complete(in);
         } else {

@@ -74,6 +74,9 @@ public final class QueueState {
      */
     void forward(QueueState queue, Entry message);
 
+    /** Returns how many of its queues have dead letters that wait for another offer. */
+    int retryingQueues();
+
     /** Counts a message that has died, with or without a dead letter exchange. */
     void countDeath(QueueSettings settings, DeathReason death);
 
@@ -113,6 +116,10 @@ public final class QueueState {
   private final Backlog backlog;
   private final Owner owner;
   private final long firstSequence;
+
+  /** When an auto-delete queue ends unless a consumer of its last owner has come back. */
+  private final long abandonedAtMs;
+
   private final Consumers consumers = new Consumers();
 
   /**
@@ -128,7 +135,7 @@ public final class QueueState {
    */
   private final IdRuns deadLetters = new IdRuns();
 
-  private final DeadLetterRetries retries = new DeadLetterRetries(deadLetters);
+  private final DeadLetterRetries retries;
   private final PriorityQueue<Due> delayed =
       new PriorityQueue<>(1, Comparator.comparingLong(Due::atMs).thenComparingLong(Due::id));
   private QueueSettings settings;
@@ -176,8 +183,10 @@ public final class QueueState {
     this.settings = settings;
     this.backlog = backlog;
     this.owner = owner;
+    this.retries = new DeadLetterRetries(deadLetters, owner::retryingQueues);
     this.firstSequence = firstSequence;
     this.usedMs = nowMs;
+    this.abandonedAtMs = definition.consumed() ? nowMs + SILENCE_MS : NEVER;
     restartExpiry(nowMs);
     if (settings.type() == QueueType.DELAY) {
       backlog.forEach(this::delay);
@@ -635,7 +644,7 @@ public final class QueueState {
     } else if (settings.autoDelete() && hadConsumer) {
       return keptUntilMs;
     }
-    return expiry == null ? NEVER : expiry.atMs();
+    return Math.min(abandonedAtMs, expiry == null ? NEVER : expiry.atMs());
   }
 
   /**
@@ -710,7 +719,7 @@ public final class QueueState {
   }
 
   /** Ends {@link Owner#forward}. A dead letter that must be sent again waits a little. */
-  public void onForwarded(long messageId, boolean again, long nowMs) {
+  public void onForwarded(long messageId, boolean again, boolean routed, long nowMs) {
     Entry message = backlog.get(messageId);
     maxDeadLetters =
         again || retries.size() > 0 ? MAX_REFUSED_DEAD_LETTERS : MAX_WAITING_DEAD_LETTERS;
@@ -718,7 +727,7 @@ public final class QueueState {
       if (!retries.isProbe(messageId)) {
         deadLettersPausedUntilMs = nowMs + DeadLetterRetries.INTERVAL_MS;
       }
-      retries.onRefused(messageId, nowMs);
+      retries.onRefused(messageId, routed, nowMs);
       return;
     }
     retries.onRemoved(messageId);
@@ -726,6 +735,15 @@ public final class QueueState {
       deadLettersMovedMs = NEVER;
       remove(message);
     }
+  }
+
+  /** Offers waiting dead letters again soon. */
+  public void onTopologyChanged(long nowMs) {
+    retries.onTopologyChanged(nowMs);
+  }
+
+  public boolean hasDeadLetters() {
+    return !isStopped() && backlog.deadCount() > 0;
   }
 
   /** Returns the size of the dead letter for which {@link Owner#takesDeadLetter} is asked. */

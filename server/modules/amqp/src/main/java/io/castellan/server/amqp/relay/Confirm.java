@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 /** Waits for several queues to store something. It belongs to one event loop. */
 public final class Confirm {
   private final Consumer<Boolean> whenDone;
+  private final Sender sender;
 
   /** Starts at one for the creator, so that it cannot finish while parts are still being added. */
   private int pending = 1;
@@ -17,7 +18,17 @@ public final class Confirm {
    * succeeded.
    */
   public Confirm(Consumer<Boolean> whenDone) {
+    this(Sender.SERVER, whenDone);
+  }
+
+  /** Creates the confirm of a client's message. */
+  public Confirm(Sender sender, Consumer<Boolean> whenDone) {
+    this.sender = sender;
     this.whenDone = whenDone;
+  }
+
+  public Sender sender() {
+    return sender;
   }
 
   public void expect() {

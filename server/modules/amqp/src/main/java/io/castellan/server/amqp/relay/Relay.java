@@ -49,6 +49,9 @@ public final class Relay implements QueueClient {
   private final Sessions registry;
   private final Map<ShardId, ShardSession> sessions = new HashMap<>();
 
+  /** What the queues of one operation have in common. */
+  private record Target(ShardSession session, boolean atMostOnce) {}
+
   /** Hands the responses that a node receives to the sessions of all its loops. Thread-safe. */
   public static final class Sessions {
     private static final PeerService<ShardId, Ids> LIST =
@@ -143,10 +146,13 @@ public final class Relay implements QueueClient {
   @Override
   public void publish(List<Queue> queues, Message message, Confirm confirm) {
     if (queues.size() == 1 && queues.get(0).type() != QueueType.DELAY) {
-      session(queues.get(0)).send(new Op.Publish(List.of(queues.get(0).id()), message), confirm);
+      Queue only = queues.get(0);
+      session(only)
+          .publish(
+              new Op.Publish(List.of(only.id()), message), confirm, isAtMostOnce(only, message));
       return;
     }
-    Map<ShardSession, List<Long>> bySession = new HashMap<>();
+    Map<Target, List<Long>> byTarget = new HashMap<>();
     for (Queue queue : queues) {
       if (queue.type() == QueueType.DELAY) {
         session(queue)
@@ -155,10 +161,22 @@ public final class Relay implements QueueClient {
                     List.of(queue.id()), message.withTtl(ExchangeRouter.delayMs(message))),
                 confirm);
       } else {
-        bySession.computeIfAbsent(session(queue), session -> new ArrayList<>()).add(queue.id());
+        byTarget
+            .computeIfAbsent(
+                new Target(session(queue), isAtMostOnce(queue, message)),
+                first -> new ArrayList<>())
+            .add(queue.id());
       }
     }
-    bySession.forEach((session, ids) -> session.send(new Op.Publish(ids, message), confirm));
+    byTarget.forEach(
+        (target, ids) ->
+            target.session.publish(new Op.Publish(ids, message), confirm, target.atMostOnce));
+  }
+
+  /** MQTT delivers a message with QoS 0 at most once, whatever QoS its subscription has. */
+  private static boolean isAtMostOnce(Queue queue, Message message) {
+    boolean qos0 = message.origin() != null && !message.persistent() && !message.hasDied();
+    return queue.atMostOnce() || (qos0 && queue.isExclusive());
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.castellan.server.amqp.queue.Event.Status;
 import io.castellan.server.amqp.queue.Op;
 import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.queue.QueueStats;
+import io.castellan.server.amqp.relay.Sender.Verdict;
 import io.castellan.server.amqp.shard.ShardApi;
 import io.castellan.server.amqp.shard.ShardApi.Request;
 import io.castellan.server.amqp.shard.ShardApi.Response;
@@ -35,6 +36,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One event loop's conversation with a shard, through all its leaders. See {@link ShardApi}.
@@ -43,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * session's id and shard.
  */
 final class ShardSession {
+  private static final Logger log = LoggerFactory.getLogger(ShardSession.class);
   private static final long RETRY_MS = 25;
 
   /** Keeps a request to a node well below the largest frame, and its decoding short. */
@@ -57,22 +61,49 @@ final class ShardSession {
    */
   private static final int MAX_SENT_BYTES = 8 << 20;
 
+  /** After this many checks without a confirmation, which is under a second, a shard is stalled. */
+  private static final int STALL_CHECKS = 3;
+
+  /** The most bytes that wait for a stalled shard without their publishers. */
+  private static final int MAX_UNAWAITED_BYTES = 4 << 20;
+
+  /** The heap of an operation besides its message. */
+  private static final int PENDING_BYTES = 256;
+
+  /** Keeps the number of a publish that is dropped. No queue has that id. */
+  private static final Op NO_OP = new Op.Count(0, false);
+
   /** An operation that is not confirmed yet. */
   private static final class Pending {
-    final Op op;
-    final int bytes;
-    final @Nullable Confirm confirm;
+    Op op;
+    int bytes;
+    final Sender sender;
+    @Nullable Confirm confirm;
     @Nullable BiConsumer<Event.Reply, List<Event.Deliver>> onReply;
     @Nullable Lease lease;
     boolean rejected;
+    boolean dropped;
+    boolean atMostOnce;
+
+    /** What it adds to {@link ShardSession#unawaitedBytes}, once its publisher no longer waits. */
+    int unawaitedBytes;
 
     Pending(Op op, @Nullable Confirm confirm) {
       this.op = op;
       this.confirm = confirm;
+      this.sender = confirm == null ? Sender.SERVER : confirm.sender();
       this.bytes =
           op instanceof Op.Publish publish
               ? publish.message().size() + Long.BYTES * publish.queues().size()
               : 0;
+    }
+
+    /** Only for one that is not in {@link ShardSession#sent}, which counts its bytes. */
+    void drop() {
+      op = NO_OP;
+      bytes = 0;
+      dropped = true;
+      release();
     }
 
     void release() {
@@ -101,7 +132,13 @@ final class ShardSession {
    */
   private long confirmed;
 
+  /** The number of the last operation that has had to wait for a leader, a link or a verdict. */
+  private long lastDelayed;
+
   private long sentBytes;
+  private long unawaitedBytes;
+  private int silentChecks;
+  private boolean warnedOfDrops;
 
   /** Starts anywhere, so that an id also identifies its consumer among those of other sessions. */
   private long lastConsumerId = ThreadLocalRandom.current().nextLong(Long.MAX_VALUE / 2);
@@ -147,6 +184,59 @@ final class ShardSession {
     }
     unsent.add(new Pending(op, confirm));
     scheduleFlush(0);
+  }
+
+  /**
+   * Sends a publish. One for queues that promise nothing is confirmed like any other, which slows a
+   * fast publisher down, but only for as long as their node responds.
+   */
+  void publish(Op.Publish op, Confirm confirm, boolean atMostOnce) {
+    boolean optional = atMostOnce && shard.node() != relay.cluster.brokerId();
+    boolean stalled = optional && silentChecks >= STALL_CHECKS;
+    if (stalled && !hasUnawaitedRoom()) {
+      return;
+    }
+    send(op, confirm);
+    unsent.getLast().atMostOnce = optional;
+    if (stalled) {
+      stopAwaiting(unsent.getLast());
+    }
+  }
+
+  private boolean hasUnawaitedRoom() {
+    if (unawaitedBytes >= MAX_UNAWAITED_BYTES && !warnedOfDrops) {
+      warnedOfDrops = true;
+      log.warn(
+          "Dropping the deliveries with QoS 0 or ack:auto for a node that does not respond brokerId={}",
+          shard.node());
+    }
+    return unawaitedBytes < MAX_UNAWAITED_BYTES;
+  }
+
+  private void stopAwaiting(Pending pending) {
+    Confirm confirm = pending.confirm;
+    if (pending.atMostOnce && confirm != null) {
+      pending.confirm = null;
+      pending.unawaitedBytes = pending.bytes + PENDING_BYTES;
+      unawaitedBytes += pending.unawaitedBytes;
+      confirm.done(true);
+    }
+  }
+
+  private void checkProgress() {
+    if (sent.isEmpty() && unsent.isEmpty()) {
+      silentChecks = 0;
+    } else if (silentChecks < STALL_CHECKS && ++silentChecks == STALL_CHECKS) {
+      // Copies, because a confirm may send further operations.
+      List<Pending> waiting = List.copyOf(unsent);
+      List.copyOf(sent).forEach(this::stopAwaiting);
+      for (Pending pending : waiting) {
+        if (pending.atMostOnce && pending.confirm != null && !hasUnawaitedRoom()) {
+          pending.drop();
+        }
+        stopAwaiting(pending);
+      }
+    }
   }
 
   /** Sends a request. Its callback gets the reply, and the messages of a get or a peek. */
@@ -197,7 +287,7 @@ final class ShardSession {
   /** Returns whether there is a next operation, and memory for it. It asks for that if needed. */
   private boolean maySend() {
     Pending next = unsent.peek();
-    if (next == null) {
+    if (next == null || mustWait(next)) {
       return false;
     } else if (next.bytes == 0 || sentBytes + next.bytes <= UNLEASED_BYTES) {
       return true;
@@ -208,6 +298,25 @@ final class ShardSession {
       }
     }
     return next.lease != null && next.lease.isGranted();
+  }
+
+  /** Asks the sender of the next operation, and drops a publish that is no longer wanted. */
+  private boolean mustWait(Pending next) {
+    if (!(next.op instanceof Op.Publish)) {
+      return false;
+    }
+    Verdict verdict = next.sender.verdict(confirmed + sent.size() < lastDelayed);
+    if (verdict == Verdict.DROP) {
+      next.drop();
+    } else if (verdict == Verdict.WAIT) {
+      markDelayed();
+      scheduleFlush(RETRY_MS);
+    }
+    return verdict == Verdict.WAIT;
+  }
+
+  private void markDelayed() {
+    lastDelayed = confirmed + sent.size() + unsent.size();
   }
 
   private Op forLeader(Op op) {
@@ -300,6 +409,7 @@ final class ShardSession {
       detach(RETRY_MS);
     }
     returnWindow();
+    checkProgress();
   }
 
   /** Returns whether the shard has ended with its node. */
@@ -349,6 +459,9 @@ final class ShardSession {
       return;
     } else if (!attached) {
       attached = true;
+      if (attempt > 0) {
+        markDelayed();
+      }
       scheduleFlush(0);
     }
     // The events come first, because one of them may turn a publish's confirm into a nack.
@@ -363,15 +476,18 @@ final class ShardSession {
   private void confirmUpTo(long number) {
     while (confirmed < number) {
       confirmed++;
+      silentChecks = 0;
       sentBytes -= sent.element().bytes;
       finish(sent.remove());
     }
   }
 
-  private static void finish(Pending pending) {
+  private void finish(Pending pending) {
+    unawaitedBytes -= pending.unawaitedBytes;
+    warnedOfDrops &= unawaitedBytes > 0;
     pending.release();
     if (pending.confirm != null) {
-      pending.confirm.done(!pending.rejected);
+      pending.confirm.done(!pending.rejected && !pending.dropped);
     }
   }
 

@@ -73,9 +73,11 @@ final class DeadLetterWindow {
   private final Consumer<QueueState> advance;
   private final Map<QueueState, Source> sources = new HashMap<>();
   private final Set<QueueState> waiting = new LinkedHashSet<>();
+  private final Set<QueueState> retrying = new HashSet<>();
   private final Set<Flight> sent = new LinkedHashSet<>();
   private final Map<QueueState, Lease> requested = new HashMap<>();
   private final Set<Lease> leases = new HashSet<>();
+  private long topologyRevision;
   private long bytes;
   private boolean warned;
   private boolean stopped;
@@ -177,7 +179,7 @@ final class DeadLetterWindow {
             source.nextOfferMs.put(entry.id(), nextOfferMs);
           }
           if (!stopped && !queue.isStopped()) {
-            onForwarded(queue, source, entry, result == Result.DEFERRED, again);
+            onForwarded(queue, source, entry, result, again);
           }
           resume();
         };
@@ -202,12 +204,17 @@ final class DeadLetterWindow {
   }
 
   private void onForwarded(
-      QueueState queue, Source source, Entry entry, boolean deferred, boolean again) {
+      QueueState queue, Source source, Entry entry, Result result, boolean again) {
     long nowMs = clock.nowMs();
-    if (deferred) {
+    if (result == Result.DEFERRED) {
       source.deferred.add(entry);
     } else {
-      queue.onForwarded(entry.id(), again, nowMs);
+      queue.onForwarded(entry.id(), again, result != Result.UNROUTABLE, nowMs);
+      if (again) {
+        retrying.add(queue);
+      } else if (!queue.hasDeadLetters()) {
+        retrying.remove(queue);
+      }
     }
     source.probing = !source.deferred.isEmpty();
     if (--source.inFlight == 0 && source.probing) {
@@ -235,7 +242,17 @@ final class DeadLetterWindow {
       bytes -= flight.bytes;
     }
     sources.keySet().removeIf(QueueState::isStopped);
+    if (topologyRevision != host.definitions().topologyRevision()) {
+      topologyRevision = host.definitions().topologyRevision();
+      retrying.removeIf(queue -> !queue.hasDeadLetters());
+      retrying.forEach(queue -> queue.onTopologyChanged(clock.nowMs()));
+      waiting.addAll(retrying);
+    }
     resume();
+  }
+
+  int retryingQueues() {
+    return retrying.size();
   }
 
   long heapBytes() {

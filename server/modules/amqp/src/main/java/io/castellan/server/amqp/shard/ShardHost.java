@@ -1,6 +1,7 @@
 package io.castellan.server.amqp.shard;
 
 import io.castellan.server.amqp.catalog.ShardHealth;
+import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueDeletion;
 import io.castellan.server.amqp.definition.ShardId;
@@ -20,6 +21,9 @@ public interface ShardHost {
   CompletableFuture<Set<Long>> sessions(ShardId shard);
 
   void deleteQueue(long id);
+
+  /** Tries to store {@link Queue#consumed}. */
+  void markConsumed(Queue queue);
 
   ShardHealth shardHealth();
 

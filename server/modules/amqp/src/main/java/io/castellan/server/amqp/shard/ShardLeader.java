@@ -365,6 +365,9 @@ final class ShardLeader implements QueueState.Owner {
       QueueState queue = find(onQueue.queue());
       if (queue != null) {
         queue.apply(session, number, onQueue, nowMs);
+        if (op instanceof Op.Consume) {
+          noteConsumer(queue.id());
+        }
         touched.add(queue);
         if (advances) {
           queue.advance(nowMs);
@@ -374,6 +377,14 @@ final class ShardLeader implements QueueState.Owner {
       } else if (op instanceof Op.Consume consume) {
         session.send(new Event.Cancelled(consume.consumer()));
       }
+    }
+  }
+
+  /** The next leader must end an auto-delete queue whose last consumer has failed with this one. */
+  private void noteConsumer(long queueId) {
+    Queue queue = host.definitions().queue(queueId);
+    if (queue != null && queue.durable() && queue.autoDelete() && !queue.consumed()) {
+      host.markConsumed(queue);
     }
   }
 
@@ -640,6 +651,11 @@ final class ShardLeader implements QueueState.Owner {
   @Override
   public boolean takesDeadLetter(QueueState queue) {
     return deadLetters.takes(queue);
+  }
+
+  @Override
+  public int retryingQueues() {
+    return deadLetters.retryingQueues();
   }
 
   @Override

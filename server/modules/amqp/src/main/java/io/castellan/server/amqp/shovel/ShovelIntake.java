@@ -12,6 +12,7 @@ import io.castellan.server.amqp.client.Subscription;
 import io.castellan.server.amqp.client.Subscription.Delivery;
 import io.castellan.server.amqp.config.AmqpUri;
 import io.castellan.server.amqp.config.ShovelConfig;
+import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.message.MemoryPool;
 import java.io.IOException;
 import java.util.List;
@@ -43,6 +44,7 @@ final class ShovelIntake {
   private final ShovelConnector connector;
   private final MemoryPool memory;
   private final StreamPosition position;
+  private final boolean countsReturns;
 
   /** Without acknowledgements, what arrives after the last counted message would be lost. */
   private final boolean noAck;
@@ -87,7 +89,12 @@ final class ShovelIntake {
     FieldTable arguments = source.consumerArguments();
     FieldValue timeout =
         requireNonNullElse(arguments.get("x-consumer-timeout"), CONSUMER_TIMEOUT_MS);
-    position = new StreamPosition(arguments.with("x-consumer-timeout", timeout));
+    countsReturns = FieldValue.of(true).equals(arguments.get(Arguments.COUNT_RETURNS));
+    position =
+        new StreamPosition(
+            arguments
+                .with("x-consumer-timeout", timeout)
+                .with(Arguments.COUNT_RETURNS, FieldValue.of(countsReturns)));
     remaining = Math.max(0, source.deleteAfter());
     noAck = shovel.ackMode() == ShovelConfig.AckMode.NO_ACK && remaining == ShovelConfig.NEVER;
     boolean temporary =
@@ -270,6 +277,11 @@ final class ShovelIntake {
   void disconnect() {
     if (connected != null) {
       connected.link().close();
+      if (redelivers
+          && !countsReturns
+          && connected.link().serverProperties().get(Arguments.COUNT_RETURNS) != null) {
+        messages.tailMap(idBase, false).clear(); // This return brings them no nearer to a limit.
+      }
     }
     connected = null;
     subscription = null;

@@ -76,7 +76,13 @@ final class StreamClient implements QueueClient {
       writers
           .computeIfAbsent(
               new WriterKey(queue.id(), partition),
-              key -> new StreamWriter(produces, queue, link.topic(), partition))
+              key ->
+                  new StreamWriter(
+                      produces,
+                      produces.worker.broker().lease()::watch,
+                      queue,
+                      link.topic(),
+                      partition))
           .add(message, confirm);
     }
   }

@@ -11,12 +11,17 @@ import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
 import io.castellan.server.amqp.relay.Confirm;
+import io.castellan.server.amqp.relay.Sender.Verdict;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
+import java.util.BitSet;
 import java.util.Deque;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,23 +47,53 @@ final class StreamWriter {
 
   private static final long WARNING_MS = 60_000;
 
-  private record Pending(Message message, long timestampMs, Confirm confirm) {}
+  private record Pending(Message message, long timestampMs, Confirm confirm) {
+    Verdict verdict(boolean delayed) {
+      return confirm.sender().verdict(delayed);
+    }
+  }
+
+  /** In place of the count of a batch that has been sent before. */
+  private static final int NEW_BATCH = Integer.MAX_VALUE;
 
   private final LeaderConnections leaders;
+  private final Supplier<BooleanSupplier> leaseWatch;
   private final Queue queue;
   private final String topic;
   private final int partition;
   private final Deque<Pending> pending = new ArrayDeque<>();
+
+  /**
+   * The messages that the retries of the batch in flight have left out, by their place in it, and
+   * the latest first. Invariant: these forms of a batch begin at one sequence number and differ in
+   * length, so the partition takes at most one, and refuses the others as out of order.
+   */
+  private final Deque<BitSet> omissions = new ArrayDeque<>(0);
+
   private InitProducerId.@Nullable Response producer;
   private @Nullable Lease lease;
+
+  /** Whether the batch's verdicts still hold. The node may pause before the batch has left it. */
+  private BooleanSupplier verdictsHold = () -> true;
+
   private int sequence;
   private int batchBytes = BATCH_BYTES;
+
+  /** How many of the first pending messages have had to wait for a retry or a verdict. */
+  private int delayed;
+
   private boolean sending;
   private long seenMs;
   private long nextWarningMs = Long.MIN_VALUE;
 
-  StreamWriter(LeaderConnections leaders, Queue queue, String topic, int partition) {
+  StreamWriter(
+      LeaderConnections leaders,
+      Supplier<BooleanSupplier> leaseWatch,
+      Queue queue,
+      String topic,
+      int partition) {
     this.leaders = leaders;
+    this.leaseWatch = leaseWatch;
     this.queue = queue;
     this.topic = topic;
     this.partition = partition;
@@ -76,8 +111,15 @@ final class StreamWriter {
   }
 
   private void next() {
+    omissions.clear();
+    verdictsHold = leaseWatch.get();
+    while (!pending.isEmpty() && pending.element().verdict(delayed > 0) == Verdict.DROP) {
+      remove(false);
+    }
     if (pending.isEmpty()) {
       sending = false;
+    } else if (pending.element().verdict(delayed > 0) != Verdict.SEND) {
+      later(this::next);
     } else if (producer == null) {
       var request = new InitProducerId.Request(null, TIMEOUT_MS, -1, (short) -1);
       leaders
@@ -94,8 +136,41 @@ final class StreamWriter {
                 }
               });
     } else {
-      sendWithRoom(Integer.MAX_VALUE);
+      sendWithRoom(NEW_BATCH);
     }
+  }
+
+  private void later(Runnable step) {
+    leaders.later(
+        LeaderConnections.RETRY_MS,
+        () -> {
+          delayed = pending.size();
+          step.run();
+        });
+  }
+
+  /** Sends a batch again, without the messages that are no longer wanted. */
+  private void resend(int count) {
+    verdictsHold = leaseWatch.get();
+    List<Verdict> verdicts = pending.stream().limit(count).map(each -> each.verdict(true)).toList();
+    BitSet unwanted = new BitSet();
+    for (int i = 0; i < count; i++) {
+      unwanted.set(i, isOmitted(i) || verdicts.get(i) == Verdict.DROP);
+    }
+    if (verdicts.contains(Verdict.WAIT)) {
+      later(() -> resend(count));
+    } else if (unwanted.cardinality() == count) {
+      giveUp(count);
+    } else {
+      if (!unwanted.isEmpty() && !unwanted.equals(omissions.peek())) {
+        omissions.push(unwanted);
+      }
+      sendWithRoom(count);
+    }
+  }
+
+  private boolean isOmitted(int index) {
+    return !omissions.isEmpty() && omissions.element().get(index);
   }
 
   /** A retry builds its batch again, so that a stream without a leader keeps no copy. */
@@ -115,20 +190,26 @@ final class StreamWriter {
     RecordBatchBuilder builder =
         new RecordBatchBuilder(batch)
             .producer(id.producerId(), id.producerEpoch(), sequence, false);
+    int taken = 0;
     for (Pending next : pending) {
       Message message = next.message;
-      if (builder.count() == maxCount
-          || (builder.count() > 0 && builder.sizeInBytes() + message.size() > batchBytes)) {
+      if (taken == maxCount
+          || (maxCount == NEW_BATCH
+              && taken > 0
+              && (builder.sizeInBytes() + message.size() > batchBytes
+                  || next.verdict(taken < delayed) != Verdict.SEND))) {
         break;
+      } else if (!isOmitted(taken)) {
+        builder.append(
+            next.timestampMs,
+            RecordMapper.key(message),
+            message.body(),
+            RecordMapper.headers(message));
       }
-      builder.append(
-          next.timestampMs,
-          RecordMapper.key(message),
-          message.body(),
-          RecordMapper.headers(message));
+      taken++;
     }
     builder.finish();
-    int count = builder.count();
+    int count = taken;
     if (batch.readableBytes() > leaders.cluster.maxRequestBytes() - REQUEST_OVERHEAD) {
       // The broker would close the connection, which looks like a reason to retry.
       onResponse(ErrorCode.MESSAGE_TOO_LARGE, batch, count);
@@ -140,6 +221,7 @@ final class StreamWriter {
         .send(
             leaders.leader(topic, partition),
             TopicCalls.produce(topic, partition, sent, TIMEOUT_MS)
+                .onlyIf(verdictsHold)
                 .map(response -> ErrorCode.forCode(response.errorCode())))
         .whenComplete((error, failure) -> onResponse(error, batch, count));
   }
@@ -151,21 +233,26 @@ final class StreamWriter {
       lease = null;
     }
     if (error == ErrorCode.NONE || error == ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
-      sequence = RecordBatch.incrementSequence(sequence, count);
+      int omitted = omissions.isEmpty() ? 0 : omissions.element().cardinality();
+      sequence = RecordBatch.incrementSequence(sequence, count - omitted);
       seenMs = leaders.nowMs();
       finish(count, true);
+    } else if (error == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && !omissions.isEmpty()) {
+      // If a longer form was written, the leader acknowledges its repeat without storing it.
+      omissions.pop();
+      sendWithRoom(count);
     } else if (error == ErrorCode.UNKNOWN_PRODUCER_ID
         || error == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
       producer = null; // The partition has forgotten this producer.
-      leaders.later(LeaderConnections.RETRY_MS, this::next);
+      later(this::next);
     } else if (count > 1
         && (error == ErrorCode.MESSAGE_TOO_LARGE || error == ErrorCode.RECORD_LIST_TOO_LARGE)) {
       batchBytes = batch.readableBytes() / 2;
       next();
     } else {
-      // The batch may have been written. The retry has the same producer id, sequence and count, by
-      // which the leader recognizes a duplicate, so newer messages must not join it.
-      retry(error, count, () -> sendWithRoom(count));
+      // The batch may have been written. The leader recognizes a duplicate by its producer id,
+      // sequence and count, so newer messages must not join the retry.
+      retry(error, count, () -> resend(count));
     }
   }
 
@@ -180,7 +267,7 @@ final class StreamWriter {
     } else if (error != null && !error.isRetriable()) {
       fail(count, error);
     } else {
-      leaders.later(LeaderConnections.RETRY_MS, again);
+      later(again);
     }
   }
 
@@ -189,6 +276,10 @@ final class StreamWriter {
       nextWarningMs = leaders.nowMs() + WARNING_MS;
       log.warn("Rejecting messages for {} topic={} reason={}", queue, topic, reason);
     }
+    giveUp(count);
+  }
+
+  private void giveUp(int count) {
     // An earlier attempt may have been written. The next batch would then reuse its sequence
     // number, and could be acknowledged as a duplicate without being stored. A new producer id
     // avoids that.
@@ -198,9 +289,14 @@ final class StreamWriter {
 
   private void finish(int count, boolean stored) {
     for (int i = 0; i < count; i++) {
-      pending.remove().confirm.done(stored);
+      remove(stored && !isOmitted(i));
     }
     next();
+  }
+
+  private void remove(boolean stored) {
+    delayed = Math.max(0, delayed - 1);
+    pending.remove().confirm.done(stored);
   }
 
   boolean isDeleted() {

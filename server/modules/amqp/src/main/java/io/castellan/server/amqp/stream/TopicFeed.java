@@ -74,7 +74,7 @@ final class TopicFeed implements AutoCloseable {
           .stats(queue, false)
           .whenComplete(
               (stats, failure) -> {
-                if (failure == null && !closed) {
+                if (failure == null && !closed && broker.blockedReason() == null) {
                   publish(take(stats));
                 } else {
                   finish(PAUSE_MS);

@@ -48,11 +48,6 @@ final class TopicReader implements AutoCloseable {
 
   private static final int FETCH_BYTES = 256 * 1024;
 
-  /**
-   * An idle reader costs one request in this time. It is below the connection's request timeout.
-   */
-  private static final int WAIT_MS = 30_000;
-
   /** A response has a whole batch, whatever its size. A larger one than this needs a lease. */
   private static final int UNLEASED_BYTES = 2 * FETCH_BYTES;
 
@@ -287,7 +282,9 @@ final class TopicReader implements AutoCloseable {
       // Invariant: a fetch waits for long only if it has all of its leader's partitions, because
       // another can only join the next one.
       boolean complete = partitions.size() == Collections.frequency(leaderIds, leader);
-      int waitMs = complete ? WAIT_MS : (int) LeaderConnections.RETRY_MS;
+      // It ends well before its request times out, which would wake all readers of the topic.
+      int waitMs =
+          complete ? broker.cluster().requestTimeoutMs() / 2 : (int) LeaderConnections.RETRY_MS;
       leaders
           .send(leader, call(partitions, waitMs))
           .whenComplete(

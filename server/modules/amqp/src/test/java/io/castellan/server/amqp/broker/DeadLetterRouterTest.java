@@ -87,6 +87,32 @@ class DeadLetterRouterTest {
     }
   }
 
+  @Test
+  void aNewBindingReleasesADeadLetterBehindOneWithoutARoute() throws Exception {
+    declare("dead", Map.of());
+    declare(
+        "q",
+        Map.of(
+            "x-queue-type", "quorum",
+            "x-message-ttl", 0,
+            "x-dead-letter-exchange", "amq.direct",
+            "x-dead-letter-strategy", "at-least-once",
+            "x-overflow", "reject-publish"));
+    channel.queueBind("q", "amq.fanout", "");
+    channel.basicPublish("amq.fanout", "never", null, new byte[1]);
+    channel.basicPublish("amq.fanout", "later", null, new byte[1]);
+    var exchange = requireNonNull(cluster.server(0).broker().router().table("/", "amq.direct"));
+    Await.strictly(
+        "several offers",
+        () -> {
+          cluster.skip(500);
+          return exchange.publishedIn() >= 8;
+        });
+
+    channel.queueBind("dead", "amq.direct", "later");
+    awaitCount("dead", 1);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"deleted", "auto-delete", "exclusive"})
   void rejectedMessagesOutliveTheirQueueAndLeaveItsNameFree(String end) throws Exception {

@@ -118,6 +118,12 @@ final class CatalogCluster implements AutoCloseable {
     }
   }
 
+  void cutLinksOf(int id) {
+    wires.stream()
+        .filter(wire -> wire.sender.equals(nodes.get(id)))
+        .forEach(wire -> wire.from.close());
+  }
+
   /** Makes a little progress in one place. */
   void step() {
     int choice = random.nextInt(8);

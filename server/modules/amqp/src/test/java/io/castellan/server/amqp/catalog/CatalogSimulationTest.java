@@ -24,6 +24,8 @@ import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.heap.StateKind;
 import io.castellan.testing.Seeds;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -64,6 +66,60 @@ class CatalogSimulationTest {
     assertTrue(trimmed >= seeds / 2, "too few histories had a snapshot");
   }
 
+  /**
+   * Invariant: a crash loses no retained value that was acknowledged or is a few seconds old, any
+   * other fault loses none that was confirmed, and all nodes end with the same one.
+   */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyACrashLosesADeferredValue(boolean crashes) {
+    for (int seed = 0; seed < Seeds.count(4); seed++) {
+      Random random = new Random(seed);
+      try (CatalogCluster cluster = new CatalogCluster(random)) {
+        assertDoesNotThrow(() -> runSensors(cluster, random, crashes), "seed " + seed);
+      }
+    }
+  }
+
+  private static void runSensors(CatalogCluster cluster, Random random, boolean crashes) {
+    var unused = cluster.nodes.get(0).catalog.submit(new Change.Create(Vhost.named(Sensor.VHOST)));
+    cluster.pass(1);
+    List<Sensor> sensors = IntStream.range(0, 4).mapToObj(i -> new Sensor(cluster, i)).toList();
+    for (int round = 0; round < 8; round++) {
+      int faultStep = 150 + random.nextInt(50);
+      for (int step = 0; step < 200; step++) {
+        if (step >= faultStep && random.nextInt(10) == 0) {
+          Node node = cluster.nodes.get(random.nextInt(3));
+          switch (random.nextInt(crashes ? 6 : 4)) {
+            case 0 -> cluster.cutALink();
+            case 1 -> node.paused = true;
+            case 2 -> cluster.pass(1);
+            case 3 -> cluster.elect(node.self.brokerId());
+            case 4 -> cluster.restart(node.self.brokerId(), FormatLevel.CURRENT);
+            default -> restartAll(cluster);
+          }
+        } else if (random.nextInt(3) == 0) {
+          sensors.get(random.nextInt(sensors.size())).publish(random);
+        }
+        IntStream.range(0, 10).forEach(i -> cluster.step());
+        sensors.forEach(sensor -> sensor.check(crashes));
+      }
+      cluster.nodes.forEach(node -> node.paused = false);
+      cluster.pass(8);
+      sensors.forEach(sensor -> sensor.settle(crashes));
+      if (round % 2 == 1) {
+        cluster.compact();
+        restartAll(cluster);
+        cluster.pass(4);
+        sensors.forEach(sensor -> sensor.settle(crashes));
+      }
+    }
+  }
+
+  private static void restartAll(CatalogCluster cluster) {
+    IntStream.range(0, 3).forEach(id -> cluster.restart(id, FormatLevel.CURRENT));
+  }
+
   private static void run(CatalogCluster cluster, Random random, boolean faulty) {
     List<Tenant> tenants =
         IntStream.range(0, 6).mapToObj(i -> new Tenant(cluster, i, random, faulty)).toList();
@@ -92,7 +148,7 @@ class CatalogSimulationTest {
     }
     cluster.nodes.forEach(node -> node.paused = false);
     converge(cluster, tenants);
-    IntStream.range(0, 3).forEach(id -> cluster.restart(id, FormatLevel.CURRENT));
+    restartAll(cluster);
     converge(cluster, tenants);
     long logBytes = cluster.logBytes();
     cluster.compact();
@@ -127,6 +183,79 @@ class CatalogSimulationTest {
       assertEquals(stateBytes, node.budget.budget().used(StateKind.CLIENT_STATE));
       assertEquals(
           Set.copyOf(cluster.nodes.get(0).definitions.all()), Set.copyOf(node.definitions.all()));
+    }
+  }
+
+  /** A client that retains one value at a time, mostly without an acknowledgement. */
+  private static final class Sensor {
+    static final String VHOST = "sensors";
+    private static final int ABSENT = 0;
+
+    private final CatalogCluster cluster;
+    private final String topic;
+
+    /** What the topic may have, oldest first. */
+    private final List<Integer> possible = new ArrayList<>(List.of(ABSENT));
+
+    private Node node;
+    private @Nullable CompletableFuture<Boolean> pending;
+    private boolean deferrable;
+    private int published;
+
+    Sensor(CatalogCluster cluster, int index) {
+      this.cluster = cluster;
+      topic = "t" + index;
+      node = cluster.nodes.get(index % 3);
+    }
+
+    void publish(Random random) {
+      if (pending != null || !node.joined) {
+        return;
+      }
+      int choice = random.nextInt(20);
+      // A repeated value changes nothing in memory, but its acknowledgement needs the disk.
+      int value = choice == 0 ? ABSENT : choice == 1 ? published : ++published;
+      deferrable = choice > 2;
+      possible.add(value);
+      ClientState state =
+          new ClientState(
+              VHOST, ClientState.RETAINED, topic, 0, ByteBuffer.allocate(40).putInt(value).array());
+      pending =
+          node.catalog.submit(
+              new Change.Fenced(
+                  ClientState.key(VHOST, "session", topic),
+                  0,
+                  value == ABSENT ? List.of(state.key()) : List.of(),
+                  value == ABSENT ? List.of() : List.of(state),
+                  false,
+                  deferrable));
+    }
+
+    void check(boolean crashes) {
+      if (pending != null && pending.isDone() && !pending.isCompletedExceptionally()) {
+        pending = null;
+        if (!deferrable || !crashes) {
+          possible.subList(0, possible.size() - 1).clear();
+        }
+      }
+    }
+
+    /** Compares the nodes once they are quiet. What they have then must stay. */
+    void settle(boolean crashes) {
+      check(crashes);
+      assertTrue(pending == null || !cluster.nodes.contains(node), "a change is stuck");
+      pending = null;
+      node = cluster.nodes.get(node.self.brokerId());
+      int found = on(node);
+      assertTrue(possible.contains(found), () -> topic + " has " + found + ", not " + possible);
+      cluster.nodes.forEach(other -> assertEquals(found, on(other), "the nodes differ"));
+      possible.clear();
+      possible.add(found);
+    }
+
+    private int on(Node holder) {
+      ClientState state = holder.definitions.table(VHOST, ClientState.RETAINED).get(topic);
+      return state == null ? ABSENT : ByteBuffer.wrap(state.value()).getInt();
     }
   }
 

@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.DefaultConsumer;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.server.amqp.MemoryCluster;
@@ -33,6 +34,7 @@ import io.castellan.server.amqp.definition.Definition.TopicPermission;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.peer.Link;
 import io.castellan.server.amqp.peer.PeerService;
 import io.castellan.server.amqp.wire.FormatLevel;
@@ -119,6 +121,16 @@ class CatalogTest {
   }
 
   @Test
+  void aChangeIsNotSentOnceItIsNoLongerWanted() throws Exception {
+    Catalog catalog = cluster.server(0).broker().catalog();
+    var late = catalog.submit(new Change.Create(Vhost.named("late")), () -> false);
+
+    assertTrue(
+        assertThrows(ExecutionException.class, late::get).toString().contains("no longer wanted"));
+    assertTrue(submit(0, new Change.Create(Vhost.named("late"))).get());
+  }
+
+  @Test
   void changesAndRefusalsReachAnotherNode() throws Exception {
     submit(0, new Change.Create(Vhost.named("early"))).get();
     cluster.start(1, Map.of());
@@ -137,6 +149,34 @@ class CatalogTest {
                 AmqpException.class,
                 assertThrows(ExecutionException.class, refused::get).getCause())
             .detail());
+  }
+
+  @Test
+  void aDurableAutoDeleteQueueEndsAlthoughItsConsumerWentWithItsLeader() throws Exception {
+    try (Connection connection = cluster.connect(0)) {
+      Channel channel = connection.createChannel();
+      for (String name : List.of("abandoned", "resumed", "unused")) {
+        channel.queueDeclare(name, true, false, true, null);
+      }
+      channel.basicConsume("resumed", new DefaultConsumer(channel));
+      // What a leader leaves behind when it is killed with a consumer.
+      cluster.server(0).broker().markConsumed(requireNonNull(on(0).queue("/", "abandoned")));
+      for (String name : List.of("abandoned", "resumed")) {
+        Await.strictly(name, () -> requireNonNull(on(0).queue("/", name)).consumed());
+        ShardId shard = requireNonNull(on(0).queue("/", name)).shard();
+        cluster.log(shard.topic(), shard.partition()).beginEpoch();
+      }
+
+      Await.strictly(
+          "the deletion",
+          () -> {
+            channel.queueDeclarePassive("resumed");
+            cluster.skip(5000);
+            return on(0).queue("/", "abandoned") == null;
+          });
+      assertEquals(1, channel.queueDeclarePassive("resumed").getConsumerCount());
+      assertNotNull(on(0).queue("/", "unused"));
+    }
   }
 
   @Test

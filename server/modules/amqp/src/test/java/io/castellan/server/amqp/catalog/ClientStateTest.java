@@ -106,6 +106,129 @@ class ClientStateTest {
   }
 
   @Test
+  void vhostThatFillsATableIsNamedBeforehandAndLeavesRoomForTheOthers() {
+    ClientStateLimits limits = node(2).catalog.limits();
+    assertEquals(15, fill("v", 15));
+    assertEquals(List.of(), limits.warnings(node(2).definitions));
+    assertEquals(17, fill("v", 17));
+    assertTrue(
+        limits
+            .warnings(node(2).definitions)
+            .get(0)
+            .startsWith("The store mqtt-retained is 72% full, and vhost 'v' has"));
+    assertEquals(23, fill("v", 30));
+
+    confirm(new Change.Create(Vhost.named("w")));
+    confirm(new Change.Create(Vhost.named("x")));
+    assertEquals(2, fill("w", 30));
+    assertEquals(1, fill("x", 30));
+    confirm(retainIn("v", 0, 100_000));
+    assertRefused(ReplyCode.RESOURCE_ERROR, "has reached", retainIn("v", 0, 102_000));
+  }
+
+  /** Tries to retain so many messages of about 100 kB, and returns how many the vhost then has. */
+  private int fill(String vhost, int count) {
+    IntStream.range(0, count).forEach(i -> submit(1, retainIn(vhost, i, 99_000)));
+    cluster.settle();
+    return node(2).definitions.table(vhost, ClientState.RETAINED).size();
+  }
+
+  private static Change retainIn(String vhost, int topic, int bytes) {
+    ClientState state =
+        new ClientState(vhost, ClientState.RETAINED, "t" + topic, 0, new byte[bytes]);
+    return new Change.Fenced(state.key(), 0, List.of(), List.of(state));
+  }
+
+  @Test
+  void responseWaitsForARunningNodeWhoseLinkHasBroken() {
+    cluster.cutLinksOf(2);
+    CompletableFuture<Boolean> arrived =
+        submit(1, retain(0, 1)).thenApply(changed -> retainedOn(2).containsKey("t0"));
+    cluster.pass(2);
+    assertTrue(arrived.getNow(false));
+
+    cluster.cutLinksOf(2);
+    cluster.settle();
+    node(2).paused = true;
+    CompletableFuture<Boolean> without = submit(1, retain(1, 1));
+    cluster.pass(4);
+    assertTrue(without.getNow(false), "but not for longer than its timeout");
+  }
+
+  private static Change reading(int value, boolean deferrable) {
+    ClientState state =
+        new ClientState("v", ClientState.RETAINED, "t", 0, new byte[] {(byte) value});
+    return new Change.Fenced(
+        ClientState.key("v", "session", "none"), 0, List.of(), List.of(state), false, deferrable);
+  }
+
+  private void assertReading(int value) {
+    for (Node node : cluster.nodes) {
+      assertEquals(
+          value,
+          requireNonNull(node.definitions.table("v", ClientState.RETAINED).get("t")).value()[0]);
+    }
+  }
+
+  private void crashAll() {
+    cluster.nodes.forEach(node -> cluster.restart(node.self.brokerId(), FormatLevel.CURRENT));
+    cluster.pass(10);
+  }
+
+  @Test
+  void unacknowledgedValuesReachTheNodesAtOnceAndTheLogTogether() {
+    confirm(reading(0, true));
+    confirm(reading(1, true));
+    long endOffset = cluster.endOffset;
+    for (int value = 2; value <= 20; value++) {
+      confirm(reading(value, true));
+      assertReading(value);
+    }
+    assertEquals(endOffset, cluster.endOffset);
+
+    cluster.pass(3);
+    crashAll();
+    assertReading(20);
+  }
+
+  @Test
+  void deferredValueIsLoggedBeforeALaterChangeAndOvertakesNone() {
+    confirm(reading(0, true));
+    confirm(reading(1, true));
+    confirm(connect(0, 0, 1));
+    crashAll();
+    assertReading(1);
+
+    confirm(reading(2, true));
+    confirm(reading(3, false));
+    crashAll();
+    assertReading(3);
+  }
+
+  @Test
+  void deferredValueSurvivesItsWriter() {
+    confirm(reading(0, true));
+    confirm(reading(1, true));
+    cluster.elect(2);
+    cluster.restart(0, FormatLevel.CURRENT);
+    cluster.pass(10);
+    assertReading(1);
+    crashAll();
+    assertReading(1);
+  }
+
+  @Test
+  void restoredStateYieldsToAChangeThatOvertakesIt() {
+    ClientState old = new ClientState("v", "retained", "t0", 0, new byte[1]);
+    submit(0, retain(0, 2));
+    CompletableFuture<Boolean> restored =
+        submit(1, new Change.Fenced(old.key(), 0, List.of(), List.of(old), true, false));
+    cluster.settle();
+    assertFalse(restored.getNow(true));
+    assertEquals(2, requireNonNull(retainedOn(2).get("t0")).value().length);
+  }
+
+  @Test
   void damageToABulkyValueLosesOnlyThatValue() {
     confirm(connect(0, 0, 500));
     confirm(retain(0, 1));

@@ -35,6 +35,8 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   private long downtimeMs;
   private QueueState queue = queue(QueueType.CLASSIC, Map.of());
   private long nowMs;
+  private boolean routed = true;
+  private int retryingQueues = 1;
 
   private QueueState queue(QueueType type, Map<String, FieldValue> arguments) {
     Queue definition =
@@ -125,8 +127,8 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
     queue.advance(100);
     expect("1 expired", "2 expired");
     assertEquals(2, backlog.count());
-    queue.onForwarded(requireNonNull(ids.get(1L)), false, 100);
-    queue.onForwarded(requireNonNull(ids.get(2L)), true, 100);
+    queue.onForwarded(requireNonNull(ids.get(1L)), false, true, 100);
+    queue.onForwarded(requireNonNull(ids.get(2L)), true, true, 100);
     queue.advance(queue.deadlineMs());
     expect("2 expired");
     assertEquals(1, backlog.count());
@@ -181,7 +183,7 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   void refusedDeadLettersDoNotKeepConsumersFromTheMessagesBehindThem() {
     queue = queue(QueueType.QUORUM, Map.of("x-dead-letter-exchange", FieldValue.of("x")));
     publishOne(0, 0, 0);
-    queue.onForwarded(requireNonNull(ids.get(0L)), true, 0);
+    queue.onForwarded(requireNonNull(ids.get(0L)), true, true, 0);
     IntStream.rangeClosed(1, 5000).forEach(number -> publishOne(number, 0, 0));
     publish(9999);
     transcript.clear();
@@ -199,7 +201,7 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
       } else {
         long number = Long.parseLong(transcript.remove(0).replace(" expired", ""));
         offers.add(number);
-        queue.onForwarded(requireNonNull(ids.get(number)), refused.test(number), nowMs);
+        queue.onForwarded(requireNonNull(ids.get(number)), refused.test(number), routed, nowMs);
       }
       queue.advance(nowMs);
     }
@@ -218,6 +220,19 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
     assertEquals(Collections.nCopies(60, 0L), offersWithin(60_000, number -> true));
     assertEquals(all, offersWithin(1000, number -> false));
     assertEquals(0, backlog.count());
+  }
+
+  @Test
+  void manyQueuesWithoutARouteOfferRarelyUntilTheTopologyChanges() {
+    routed = false;
+    retryingQueues = 200;
+    refuseDeadLetters(500);
+    offersWithin(100_000, number -> true);
+    assertEquals(Collections.nCopies(20, 0L), offersWithin(600_000, number -> true));
+
+    queue.onTopologyChanged(nowMs);
+    offersWithin(1000, number -> number == 0);
+    assertEquals(1, backlog.count());
   }
 
   @Test
@@ -384,6 +399,11 @@ class QueueStateTest implements QueueState.Owner, QueueSession {
   @Override
   public void forward(QueueState from, Entry message) {
     transcript.add(message.location() + " " + requireNonNull(message.death()).label());
+  }
+
+  @Override
+  public int retryingQueues() {
+    return retryingQueues;
   }
 
   @Override

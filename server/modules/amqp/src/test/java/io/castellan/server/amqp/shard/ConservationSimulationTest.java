@@ -590,6 +590,9 @@ class ConservationSimulationTest {
     }
 
     @Override
+    public void markConsumed(Queue queue) {}
+
+    @Override
     public void deleteQueue(long id) {
       deletions.add(id);
     }

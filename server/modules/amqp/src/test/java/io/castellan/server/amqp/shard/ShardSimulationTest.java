@@ -684,6 +684,9 @@ class ShardSimulationTest {
     }
 
     @Override
+    public void markConsumed(Queue queue) {}
+
+    @Override
     public void deleteQueue(long id) {
       throw new AssertionError("no queue here deletes itself");
     }
