@@ -19,8 +19,13 @@ import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +58,16 @@ class BackupTest {
     }
   }
 
+  /** A topic that is compacted every second can outrun a backup, which then advises this. */
+  private static void delayCompaction(Admin admin) throws Exception {
+    var lag = new AlterConfigOp(new ConfigEntry("min.compaction.lag.ms", "4000"), OpType.SET);
+    admin
+        .incrementalAlterConfigs(
+            Map.of(new ConfigResource(ConfigResource.Type.TOPIC, CopyLoad.STATE), List.of(lag)))
+        .all()
+        .get();
+  }
+
   private void backUpAndRestore(String store, int brokers, int newBrokers) throws Exception {
     try (KafkaCluster cluster = CopyLoad.cluster(root.resolve("old"), brokers);
         KafkaCluster fresh = CopyLoad.cluster(root.resolve("new"), newBrokers);
@@ -61,6 +76,7 @@ class BackupTest {
       String backup = "backup --to " + store + " --bootstrap-server " + cluster.bootstrap();
       String restore = "restore --from " + store + " --bootstrap-server ";
       try (CopyLoad load = new CopyLoad(cluster.bootstrap(), brokers)) {
+        delayCompaction(admin);
         Set<CopyLoad.Entry> consumed = CopyLoad.consume(cluster.bootstrap());
         expect(backup, 0, "is complete");
         load.awaitMore();

@@ -99,20 +99,38 @@ class BackupAccidentsTest {
     cluster.delete("gone-1");
     backup("--topic gone.*").expect(0, "gone-1 is gone");
 
+    restore("--dry-run").expect(1, "Topic gone-1 is left out", "gone-2 has other data");
     cluster.create("gone-1"); // As a consumer does by asking for it.
     restore("--topic gone-1").expect(0, "gone-1 was last backed up at", "Restored 1 topic");
     cluster.expectCommitted("gone-1", 1);
     Await.eventually(() -> cluster.write("gone-1", "c"));
-    backup("--topic gone.*").expect(1, "was recreated", "--forget", "is incomplete");
+    backup("--topic gone.*").expect(0, "gone-1 is new, although the name is not", "is complete");
+    backup("--topic gone.* --forget gone1").expect(2, "--forget names gone1");
+    cluster.delete("gone-1");
+    cluster.create("gone-1", "z");
     Instant between = Instant.now();
-    backup("--topic gone.* --forget gone-1").expect(0);
+    backup("--topic gone.*").expect(0, "Backup 4 of");
     restore("--as then.* --until " + between).expect(1, "Add --backup 3 for the old one");
-    restore("--as new.*").expect(0);
+    restore("--as new.* --backup 3").expect(0, "--backup 2 has the earlier one");
     restore("--as old.* --backup 2").expect(0);
     assertEquals(
         List.of("0a 1b 2c", "0a 1b", "0x"),
         List.of(
             cluster.read("new.gone-1"), cluster.read("old.gone-1"), cluster.read("new.gone-2")));
+  }
+
+  @Test
+  void topicThatIsDeletedDuringABackupFailsNothing() throws Exception {
+    cluster.create("brief-kept", "a");
+    cluster.create("brief-gone");
+    try (var producer = cluster.producer(Map.of("batch.size", 0))) {
+      for (int i = 0; i < 100; i++) {
+        producer.send(new ProducerRecord<>("brief-gone", "x".repeat(20_000)));
+      }
+    }
+    Command running = backup("--topic brief-.* --throttle 0.05").await("Lag: ");
+    cluster.delete("brief-gone");
+    running.expect(0, "brief-gone is gone since the backup began", "1 topic and 1 deleted one");
   }
 
   @Test
@@ -153,6 +171,8 @@ class BackupAccidentsTest {
     cluster.commit("previewed", 1);
     backup("--topic previewed").expect(0);
     restore("--dry-run --as was.* --until " + time)
+        .expect(0, "Topic was.previewed: 1 partition, 2 offsets", "with a lag of 1");
+    restore("--dry-run --verbose --as was.* --until " + time)
         .expect(
             0,
             "offsets 0 to 1",
@@ -210,17 +230,17 @@ class BackupAccidentsTest {
   }
 
   @Test
-  void transactionThatHoldsBackAWholeBackupIsReported() throws Exception {
+  void backupWaitsForAnOpenTransactionOrNamesIt() throws Exception {
     cluster.create("held", "a");
     try (var producer = cluster.producer(Map.of("transactional.id", "held"))) {
       producer.initTransactions();
       producer.beginTransaction();
       producer.send(new ProducerRecord<>("held", "b")).get();
-      backup("--topic held").expect(0);
       backup("--topic held --wait 1").expect(1, "An open transaction holds back offsets 1 to 1");
+      Command waiting = backup("--topic held").await("Waiting for the open transactions");
       producer.commitTransaction();
+      waiting.expect(0);
     }
-    backup("--topic held").expect(0);
     restore("--as released").expect(0);
     assertEquals("0a 1b", cluster.read("released"));
   }
@@ -305,17 +325,18 @@ class BackupAccidentsTest {
       producer.beginTransaction();
       producer.send(new ProducerRecord<>("job-slow", "y")).get();
       Command slow = backup("--topic job-slow");
-      Await.strictly(() -> Files.exists(store.resolve("runs")));
+      slow.await("Waiting for the open transactions");
       backup("--topic job-quick").expect(0, "Backup 2 of");
       producer.commitTransaction();
       slow.expect(0, "Backup 3 of");
     }
     cluster.delete("job-quick");
     cluster.delete("job-slow");
-    restore("").expect(0);
+    restore("--topic job-quick --dry-run --verbose").expect(0, "job-quick-0 at 2");
+    restore("").expect(0, "Topic job-slow is only as of");
     assertEquals(
         List.of("0a 1b", "0x 1y"), List.of(cluster.read("job-quick"), cluster.read("job-slow")));
-    cluster.expectCommitted("job-quick", 2);
+    cluster.expectCommitted("job-quick", 1); // It may have written to the other topic.
     cluster.expectCommitted("job-slow", 1);
   }
 

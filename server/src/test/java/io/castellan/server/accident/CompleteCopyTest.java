@@ -12,8 +12,16 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.castellan.server.accident.CopySite.Command;
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.testing.Await;
+import io.castellan.testing.pubsub.BlockingMqtt;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -24,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -52,6 +62,12 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.eclipse.paho.mqttv5.client.MqttClient;
+import org.eclipse.paho.mqttv5.client.MqttConnectionOptions;
+import org.eclipse.paho.mqttv5.client.persist.MemoryPersistence;
+import org.eclipse.paho.mqttv5.common.MqttMessage;
+import org.eclipse.paho.mqttv5.common.packet.MqttProperties;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -297,7 +313,7 @@ class CompleteCopyTest {
     acl(source, "User:*", ResourceType.TOPIC, "then", AclPermissionType.DENY);
     backup("--topic then.*").expect(0);
 
-    restore("--dry-run --until " + time)
+    restore("--dry-run --verbose --until " + time)
         .expect(
             1,
             "then-0: offsets 0 to 2",
@@ -434,6 +450,118 @@ class CompleteCopyTest {
       target.delete("jobs");
       restore(management(target)).expect(1, "[queue:my+work]", "Nothing was restored");
     }
+  }
+
+  @Test
+  void retainedMessagesComeBackUnlessTheTargetHasItsOwn() throws Exception {
+    source.create("devices");
+    // More than a page.
+    String large = "x".repeat(1 << 20);
+    MqttClient before = mqtt(source, "guest");
+    assertEquals(201, manage(source, "guest", "PUT", "vhosts/plant", "").statusCode());
+    manage(
+        source,
+        "guest",
+        "PUT",
+        "permissions/plant/guest",
+        "{\"configure\":\".*\",\"write\":\".*\",\"read\":\".*\"}");
+    retain(before, "large", large, null);
+    retain(before, "a/lasting", "old", 3_600L);
+    retain(before, "a/newer", "old", null);
+    retain(mqtt(source, "plant:guest"), "a/lasting", "plant's", null);
+    retain(mqtt(target, "guest"), "a/newer", "new", null);
+    retain(before, "a/brief", "old", 3L);
+    long expiredAtMs = System.currentTimeMillis() + 3_000;
+    backup("--topic devices" + management(source))
+        .expect(
+            0,
+            "5 retained MQTT messages",
+            "leaves out the messages in classic and quorum queues",
+            "MQTT sessions");
+    Await.strictly(() -> System.currentTimeMillis() > expiredAtMs);
+
+    restore("--topic devices" + management(target)).expect(0, "restored only without --topic");
+    restore("--dry-run --accept user:*" + management(target))
+        .await("Would restore up to 5 retained");
+    restore(management(target))
+        .await(
+            "Restored 3 retained MQTT messages. The target had its own for 1, and 1 had expired.",
+            "Restored AMQP's");
+    assertEquals(Map.of("a/lasting", "old", "a/newer", "new"), retained(target));
+    for (String vhost : List.of("plant", "%2F")) {
+      String route = "mqtt/retained/" + vhost + "/get";
+      String body = vhost.equals("plant") ? "{}" : "{\"after\":\"a/newer\"}";
+      assertEquals(
+          manage(source, "guest", "POST", route, body).body(),
+          manage(target, "guest", "POST", route, body).body());
+    }
+
+    assertEquals(
+        400,
+        manage(target, "guest", "POST", "mqtt/retained/plant", "{\"messages\":[\"f////w==\"]}")
+            .statusCode());
+    manage(
+        target,
+        "guest",
+        "PUT",
+        "users/watcher",
+        "{\"password\":\"guest\",\"tags\":\"monitoring\"}");
+    for (String route : List.of("mqtt/retained/plant", "mqtt/retained/plant/get")) {
+      assertTrue(
+          manage(target, "watcher", "POST", route, "{}").body().contains("Not administrator"));
+    }
+  }
+
+  private MqttClient mqtt(CopySite site, String user) throws Exception {
+    var client =
+        new MqttClient(
+            "tcp://" + Layouts.HOST + site.brokers.get(0).port("mqtt"),
+            UUID.randomUUID().toString(),
+            new MemoryPersistence());
+    var login = new MqttConnectionOptions();
+    login.setUserName(user);
+    login.setPassword("guest".getBytes(UTF_8));
+    Await.eventually(() -> client.connect(login));
+    clusters.<AutoCloseable>add(
+        () -> {
+          client.disconnect();
+          client.close();
+        });
+    return client;
+  }
+
+  private static void retain(MqttClient client, String topic, String value, @Nullable Long seconds)
+      throws Exception {
+    var properties = new MqttProperties();
+    properties.setMessageExpiryInterval(seconds);
+    client.publish(topic, new MqttMessage(value.getBytes(UTF_8), 1, true, properties));
+  }
+
+  private static Map<String, String> retained(CopySite site) throws Exception {
+    Map<String, String> found = new TreeMap<>();
+    var address =
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), site.brokers.get(0).port("mqtt"));
+    try (var client = new BlockingMqtt(address, true, 30_000)) {
+      client.connect("reader", false);
+      client.subscribe("a/#", 0);
+      while (!found.containsKey("a/newer")) {
+        BlockingMqtt.Packet packet = client.await(BlockingMqtt.PacketType.PUBLISH);
+        found.put(packet.topic(), packet.payload());
+      }
+    }
+    return found;
+  }
+
+  private static HttpResponse<String> manage(
+      CopySite site, String user, String method, String path, String body) throws Exception {
+    var request =
+        HttpRequest.newBuilder(
+                URI.create(
+                    "http://" + Layouts.HOST + site.brokers.get(0).port("http") + "/api/" + path))
+            .version(HttpClient.Version.HTTP_1_1)
+            .header("Authorization", AuthorizationHeader.basic(user + ":guest"))
+            .method(method, HttpRequest.BodyPublishers.ofString(body));
+    return HttpClient.newHttpClient().send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 
   private Command mirror(String options) {

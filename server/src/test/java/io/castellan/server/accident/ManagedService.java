@@ -117,6 +117,9 @@ final class ManagedService implements AutoCloseable {
   /** Requests of these APIs wait, and so do those behind them on their connections. */
   final Set<ApiKey> held = ConcurrentHashMap.newKeySet();
 
+  /** The APIs of which the broker has answered a request. */
+  final Set<ApiKey> answered = ConcurrentHashMap.newKeySet();
+
   volatile ErrorCode configError = ErrorCode.NONE;
 
   private final Brand brand;
@@ -158,6 +161,7 @@ final class ManagedService implements AutoCloseable {
         if (own == null) {
           send(broker, frame);
           frame = receive(broker);
+          answered.add(api);
           own = rewrite(header, frame.duplicate());
         }
         send(client, own == null ? frame : encode(header, own));

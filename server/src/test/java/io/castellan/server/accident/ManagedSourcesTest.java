@@ -1,6 +1,7 @@
 package io.castellan.server.accident;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -34,6 +35,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
@@ -53,6 +55,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -102,8 +105,13 @@ class ManagedSourcesTest {
             prefix + "oauthbearer.sasl.jaas.config",
             APACHE + "oauthbearer.OAuthBearerLoginModule required;"));
     broker.config.put("log.cleaner.backoff.ms", "100");
-    source.start();
-    target = clusters.add(new CopySite(root.resolve("target"), true, 1)).start();
+    target = clusters.add(new CopySite(root.resolve("target"), true, 1));
+    for (CopySite site : List.of(source, target)) {
+      for (String key : List.of("num.partitions", "replication.factor", "min.isr")) {
+        site.brokers.get(0).config.put("share.coordinator.state.topic." + key, "1");
+      }
+      site.start();
+    }
   }
 
   @AfterEach
@@ -375,7 +383,7 @@ class ManagedSourcesTest {
     // This keeps the copier from noticing the promotion, once it has seen its writes succeed.
     int seen = from.requests(ApiKey.LIST_OFFSETS);
     Await.strictly(() -> from.requests(ApiKey.LIST_OFFSETS) > seen + 1);
-    from.held.add(ApiKey.LIST_OFFSETS);
+    from.held.add(ApiKey.DESCRIBE_CONFIGS);
     if (offset > 2) {
       from.held.remove(ApiKey.OFFSET_FETCH);
       Await.strictly(() -> to.requests(ApiKey.FIND_COORDINATOR) > 0);
@@ -392,6 +400,45 @@ class ManagedSourcesTest {
     to.held.clear();
     target.expectCommitted(witness, 2);
     target.expectCommitted(moved, offset);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"OFFSET_COMMIT", "INCREMENTAL_ALTER_CONFIGS", "ALTER_SHARE_GROUP_OFFSETS"})
+  void mirrorsStalledRequestIsRefusedAfterThePromotion(ApiKey api) throws Exception {
+    String topic = "stalled" + api.id();
+    var first = new TopicPartition(topic, 0);
+    source.create(topic, "a", "b", "c");
+    var to = running.add(new ManagedService(Brand.UNCHANGED, target));
+    String options = " --topic " + topic + " --from " + source.bootstrap() + " --to ";
+    run("mirror --interval 0.1" + options + to.address());
+    target.expect(topic, "0a 1b 2c");
+    to.held.add(api);
+    switch (api) {
+      case OFFSET_COMMIT -> source.commit(topic, 1);
+      case INCREMENTAL_ALTER_CONFIGS -> source.set(topic, "segment.ms", "11111111");
+      default -> source.admin.alterShareGroupOffsets(topic, Map.of(first, 1L)).all().get();
+    }
+    Await.strictly(() -> to.requests(api) > 0);
+    run("mirror promote --accept config:*" + options + target.bootstrap()).expect(0);
+    target.set(topic, "segment.ms", "22222222");
+    if (api == ApiKey.ALTER_SHARE_GROUP_OFFSETS) {
+      target.admin.alterShareGroupOffsets(topic, Map.of(first, 3L)).all().get();
+    } else {
+      target.commit(topic, 3);
+    }
+
+    to.held.clear();
+    Await.strictly(() -> to.answered.contains(api));
+    target.expectConfig(topic, "segment.ms", "22222222");
+    if (api == ApiKey.ALTER_SHARE_GROUP_OFFSETS) {
+      source.admin.deleteShareGroups(List.of(topic)).all().get(); // The services cannot read one.
+      var starts =
+          target.admin.listShareGroupOffsets(Map.of(topic, new ListShareGroupOffsetsSpec()));
+      assertEquals(
+          3, requireNonNull(starts.partitionsToOffsetInfo(topic).get().get(first)).startOffset());
+    } else {
+      target.expectCommitted(topic, 3);
+    }
   }
 
   @Test

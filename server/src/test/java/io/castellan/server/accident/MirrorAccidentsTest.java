@@ -153,6 +153,102 @@ class MirrorAccidentsTest {
   }
 
   @Test
+  void positionsWaitForOutputBehindAnotherProducersTransaction() throws Exception {
+    for (String topic :
+        List.of("held-in", "held-out", "held-changelog", "held-offsets", "held-own")) {
+      source.create(topic, "a");
+    }
+    source.set("held-offsets", "cleanup.policy", "compact");
+    source.commit("held-in", 1);
+    Command mirror = mirror("held-.* --positions held-own");
+    target.expectCommitted("held-in", 1);
+    List<String> positions = List.of("held-changelog", "held-offsets", "held-own");
+    try (var other = source.producer(Map.of("transactional.id", "held"))) {
+      other.initTransactions();
+      other.beginTransaction();
+      other.send(new ProducerRecord<>("held-out", "open")).get();
+      source.write("held-in", "b");
+      source.write("held-out", "b");
+      for (String topic : positions) {
+        source.write(topic, "b");
+      }
+      source.commit("held-in", 2);
+      source.commit("held-own", 1);
+      mirror.await(
+          "Groups' offsets wait until",
+          "Changelogs wait until topic held-out",
+          "Topics with offsets wait");
+      target.expect("held-in", "0a 1b");
+      target.expectCommitted("held-own", 0);
+      target.expectCommitted("held-in", 1);
+      for (String topic : positions) {
+        assertEquals("0a", target.read(topic));
+      }
+      run("status --topic held-.*").expect(1, "These groups wait for records of");
+      run("promote --force --topic held-own,held-offsets")
+          .expect(
+              0, "stay behind the source", "The target lacks records of held-changelog, held-out.");
+      target.expectCommitted("held-own", 0);
+      other.commitTransaction();
+    }
+    target.expect("held-changelog", "0a 1b");
+    target.expectCommitted("held-in", 2);
+
+    killCommands();
+    source.write("held-in", "c");
+    source.write("held-out", "c");
+    source.commit("held-in", 3);
+    mirror("held-in");
+    target.expectCommitted("held-in", 3);
+    run("promote --accept records:held-out --topic held-in,held-out,held-changelog")
+        .expect(0, "The target lacks records of held-out.", "do not write them again: held-in.");
+  }
+
+  @Test
+  void deletedOrRecreatedTopicHoldsUpNoOtherAndLendsItsCopyNoOffset() throws Exception {
+    for (String topic : List.of("life-kept", "life-gone", "life-again")) {
+      source.create(topic, "a", "b");
+    }
+    source.commit("life-again", 2);
+    Command mirror = mirror("life-.*");
+    target.expectCommitted("life-again", 2);
+    source.delete("life-gone");
+    source.delete("life-again");
+    source.create("life-again", "x");
+    source.commit("life-again", 1);
+    source.write("life-kept", "c");
+    source.commit("life-kept", 3);
+    target.expectCommitted("life-kept", 3);
+    target.expectCommitted("life-again", 2);
+    mirror.await("Delete the target's topic");
+    run("promote --wait 0 --topic life-.*")
+        .expect(1, "Delete the target's topic", "[topic:life-gone]");
+
+    target.admin.deleteTopics(List.of("life-again")).all().get();
+    target.expect("life-again", "0x");
+    run("promote --wait 60 --topic life-.* --accept topic:life-gone")
+        .expect(0, "Promoted 3 topics");
+    target.expectCommitted("life-again", 1);
+  }
+
+  @Test
+  void manyPartitionsAreSummedUpByTopic() throws Exception {
+    source.create("wide");
+    source.admin.createPartitions(Map.of("wide", NewPartitions.increaseTo(6))).all().get();
+    mirror("wide");
+    Await.eventually(() -> run("status --topic wide").expect(0, "6 partitions"));
+    killCommands();
+    String lost =
+        " --topic wide --to " + target.bootstrap() + " --from " + Layouts.HOST + FreePorts.free();
+    new Command("mirror status --verbose", lost).expect(1, "wide-5 lacks whatever");
+    String summary =
+        new Command("mirror promote --force", lost)
+            .expect(0, "has 5 further differences")
+            .toString();
+    assertEquals(1, summary.lines().filter(line -> line.contains("wide-")).count(), summary);
+  }
+
+  @Test
   void followsAResetButLeavesAGroupThatHasMoved() throws Exception {
     source.create("groups", "a", "b", "c");
     source.commit("groups", 2);

@@ -52,6 +52,9 @@ class RegistryCopyTest {
   private static final List<String> SUBJECTS =
       List.of("a-value", "b/c d", "z", ":.eu:a-value", ":.eu:y");
 
+  private static final String ENCRYPTED =
+      "{'schema':'{`type`:`fixed`,`name`:`Late`,`size`:1}','ruleSet':{'%s':[{'name':'pii','kind':'TRANSFORM','mode':'WRITEREAD','type':'%s'}]}}";
+
   private final Closer running = new Closer();
   private final AtomicInteger writesLeft = new AtomicInteger(Integer.MAX_VALUE);
   @TempDir Path root;
@@ -167,7 +170,7 @@ class RegistryCopyTest {
         run("mirror --schemas --interval 0.1" + both).await("another schema has its id 1");
     target.expect("t", "0a");
     mirror.close();
-    register(source, "z", "Late");
+    call(source, "POST", "/subjects/z/versions", ENCRYPTED.formatted("domainRules", "ENCRYPT"));
     for (String scope : List.of("", "/clash", "/z")) {
       call(source, "PUT", "/mode" + scope, "{'mode':'READONLY'}");
     }
@@ -176,7 +179,8 @@ class RegistryCopyTest {
 
     mirror = run("mirror --schemas --interval 0.1" + both);
     mirror.await("Added 1 schema version");
-    run("mirror promote --wait 60 --accept schemas:clash" + both).expect(0);
+    run("mirror promote --wait 60 --accept schemas:clash" + both)
+        .expect(0, "encryption are not copied", "1 subject: z.");
     mirror.expect(0);
     assertEquals(
         call(source, "GET", "/schemas/ids/2", ""), call(target, "GET", "/schemas/ids/2", ""));
@@ -195,11 +199,25 @@ class RegistryCopyTest {
     Command mirror = run("mirror --schemas --interval 0.1" + both);
     source.expect("t", "0a");
     mirror.close();
-    register(target, "z", "Late");
+    call(
+        target,
+        "POST",
+        "/subjects/z/versions",
+        ENCRYPTED.formatted("encodingRules", "ENCRYPT_PAYLOAD"));
     run("mirror promote --wait 0" + both).expect(1, "[schemas]");
 
     run("mirror --schemas --interval 0.1" + both);
-    run("mirror promote --wait 60" + both).expect(0, "Promoted 1 topic");
+    run("mirror promote --wait 60" + both).expect(0, "Promoted 1 topic", "1 subject: z.");
+
+    String backup =
+        "backup --to "
+            + Files.createDirectory(root.resolve("backups"))
+            + " --bootstrap-server "
+            + target.bootstrap();
+    run(backup).expect(0, "encryption are not copied", "1 subject: z.");
+    call(target, "DELETE", "/subjects/z", "");
+    call(target, "DELETE", "/subjects/z?permanent=true", "");
+    assertFalse(run(backup).expect(0).toString().contains("encryption"));
   }
 
   @Test
@@ -274,7 +292,8 @@ class RegistryCopyTest {
         root.resolve("source.properties"),
         "bootstrap.servers="
             + source.bootstrap()
-            + "\nbearer.auth.token=key\nschema.registry.url="
+            + "\nbearer.auth.token=key\nbearer.auth.logical.cluster=lsrc-1"
+            + "\nschema.registry.bearer.auth.identity.pool.id=pool-1\nschema.registry.url="
             + gateway(source));
   }
 
@@ -289,7 +308,11 @@ class RegistryCopyTest {
           String path =
               exchange.getRequestURI().toString().replace("/subjects?", "/subjects?limit=2&");
           String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);
-          if (!"Bearer key".equals(exchange.getRequestHeaders().getFirst("Authorization"))) {
+          var login =
+              Stream.of("Authorization", "target-sr-cluster", "Confluent-Identity-Pool-Id")
+                  .map(exchange.getRequestHeaders()::getFirst)
+                  .toList();
+          if (!login.equals(List.of("Bearer key", "lsrc-1", "pool-1"))) {
             exchange.sendResponseHeaders(401, -1);
           } else if (requests.incrementAndGet() == 2) {
             exchange.sendResponseHeaders(429, -1);
@@ -326,7 +349,14 @@ class RegistryCopyTest {
 
   private static RegistryConnection connect(String url) {
     return new RegistryConnection(
-        RegistryConnection.parseUrls("url", url), Map.of("bearer.auth.token", "key"));
+        RegistryConnection.parseUrls("url", url),
+        Map.of(
+            "bearer.auth.token",
+            "key",
+            "bearer.auth.logical.cluster",
+            "lsrc-1",
+            "bearer.auth.identity.pool.id",
+            "pool-1"));
   }
 
   private static RegistryDiff diff(RegistryConnection from, RegistryConnection to) {

@@ -1,5 +1,7 @@
 package io.castellan.server.objectstore;
 
+import static io.castellan.server.text.NumberAndTimeFormatter.list;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -7,6 +9,8 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.Collection;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Objects by key. Thread-safe; every call blocks, and retries by itself what may succeed later. An
@@ -57,6 +61,25 @@ public interface ObjectStore extends AutoCloseable {
 
   /** Returns the sorted keys that start with a prefix, which need not end at a slash. */
   List<String> list(String prefix) throws IOException;
+
+  /**
+   * Returns what {@link #list} does, each key with whether its object is in an archive class.
+   * Reading such an object may throw an {@link ArchivedObjectException}.
+   */
+  default SortedMap<String, Boolean> listArchived(String prefix) throws IOException {
+    SortedMap<String, Boolean> keys = new TreeMap<>();
+    list(prefix).forEach(key -> keys.put(key, false));
+    return keys;
+  }
+
+  /**
+   * Returns whether the store is known to keep deleted objects as older versions.
+   *
+   * @param key that of a small object, which shows it to a user who may only read
+   */
+  default boolean keepsVersions(String key) {
+    return false;
+  }
 
   /** Returns the sorted keys that start with a prefix and have an unfinished upload, each once. */
   List<String> listUploads(String prefix) throws IOException;

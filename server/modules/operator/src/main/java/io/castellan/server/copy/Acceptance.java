@@ -4,6 +4,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.core.Difference;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -12,6 +13,8 @@ import picocli.CommandLine.Option;
 
 /** The option {@code --accept}. It prints a command's differences, and decides on its success. */
 public final class Acceptance {
+  public static final int MAX_ALIKE = 20;
+
   @Option(
       names = "--accept",
       paramLabel = "NAME",
@@ -21,6 +24,13 @@ public final class Acceptance {
   List<String> names = new ArrayList<>();
 
   private Predicate<Difference> implied = difference -> false;
+
+  private int maxAlike = MAX_ALIKE;
+
+  /** Prints every difference, as {@code --verbose} asks. */
+  public void listAll() {
+    maxAlike = Integer.MAX_VALUE;
+  }
 
   /** Refuses a name that no difference can have. Call it before any work. */
   public void validate() {
@@ -39,13 +49,17 @@ public final class Acceptance {
   }
 
   public boolean accepts(Difference difference) {
-    return implied.test(difference)
-        || names.stream()
-            .anyMatch(
-                name ->
-                    name.endsWith("*")
-                        ? difference.name().startsWith(name.substring(0, name.length() - 1))
-                        : difference.name().equals(name));
+    return implied.test(difference) || isNamed(difference);
+  }
+
+  /** Returns whether {@code --accept} itself covers a difference. */
+  public boolean isNamed(Difference difference) {
+    return names.stream()
+        .anyMatch(
+            name ->
+                name.endsWith("*")
+                    ? difference.name().startsWith(name.substring(0, name.length() - 1))
+                    : difference.name().equals(name));
   }
 
   /** Returns the differences that fail the command. */
@@ -55,9 +69,10 @@ public final class Acceptance {
 
   /** Prints the differences and the option that accepts them. Returns whether all are accepted. */
   public boolean settle(Collection<Difference> differences, CopyReport report) {
-    differences.stream().filter(this::accepts).forEach(each -> report.notice("Accepted: " + each));
+    lines(differences.stream().filter(this::accepts).toList(), maxAlike)
+        .forEach(each -> report.notice("Accepted: " + each));
     List<Difference> open = unaccepted(differences);
-    open.forEach(each -> report.line(each.toString()));
+    lines(open, maxAlike).forEach(report::line);
     if (!open.isEmpty()) {
       report.line(
           "To accept %s, add --accept %s"
@@ -66,5 +81,25 @@ public final class Acceptance {
                   open.stream().map(Difference::name).distinct().collect(Collectors.joining(","))));
     }
     return open.isEmpty();
+  }
+
+  /** Returns the first few differences of each name, since a topic may have thousands. */
+  public static List<String> lines(List<Difference> differences) {
+    return lines(differences, MAX_ALIKE);
+  }
+
+  private static List<String> lines(List<Difference> differences, int maxAlike) {
+    List<String> lines = new ArrayList<>();
+    differences.stream()
+        .distinct()
+        .collect(Collectors.groupingBy(Difference::name, LinkedHashMap::new, Collectors.toList()))
+        .forEach(
+            (name, alike) -> {
+              alike.stream().limit(maxAlike).forEach(each -> lines.add(each.toString()));
+              if (alike.size() > maxAlike) {
+                lines.add("[%s] And %d more.".formatted(name, alike.size() - maxAlike));
+              }
+            });
+    return lines;
   }
 }

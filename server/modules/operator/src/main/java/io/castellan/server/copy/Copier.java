@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -79,10 +80,17 @@ public final class Copier {
     reopenAtMs = now();
   }
 
-  /** Reads no more of a partition. */
-  public void endEarly(PartitionId id) {
-    CopyCursor cursor = requireNonNull(cursors.get(id));
-    cursor.limit = Math.min(cursor.limit, cursor.written);
+  /** Forgets the other partitions. A source may call it while it opens them. */
+  public void retain(Predicate<PartitionId> wanted) {
+    cursors.keySet().removeIf(wanted.negate());
+  }
+
+  /** Reads a partition at most up to an offset, unless it has been forgotten. */
+  public void endAt(PartitionId id, long offset) {
+    CopyCursor cursor = cursors.get(id);
+    if (cursor != null) {
+      cursor.limit = Math.min(cursor.limit, offset);
+    }
   }
 
   /** Thread-safe. */
@@ -121,7 +129,7 @@ public final class Copier {
    */
   public List<CopyCursor> finish(long patienceMs) throws IOException, InterruptedException {
     progressedAtMs = now();
-    while (cursors().stream().anyMatch(cursor -> !cursor.isDone() && cursor.state != State.STOPPED)
+    while (!cursors().stream().allMatch(CopyCursor::isOver)
         && now() - Math.max(progressedAtMs, (long) readAtMs) < patienceMs) {
       step();
     }
@@ -226,28 +234,20 @@ public final class Copier {
           new ClusterException(ErrorCode.OFFSET_OUT_OF_RANGE, "Cannot continue: " + cause));
       return;
     }
-    boolean setsLimit = !policy.follows && cursor.limit == Long.MAX_VALUE;
-    if (setsLimit
-        && log.stable() < log.end()
-        && log.stable() <= Math.max(log.start(), tail.end())) {
-      // Otherwise a hanging transaction would make one backup after another succeed with nothing.
-      fail(
-          cursor.id,
-          ClusterException.unavailable(
-              "An open transaction holds back offsets %d to %d. See kafka-transactions.sh find-hanging."
-                  .formatted(log.stable(), log.end() - 1)));
-      return;
-    }
     if (gap != null) {
       if (!expectsGaps) {
-        report.notice("Skipping a gap in " + cursor.id + ": " + gap + ".");
+        String topic = cursor.id.topic();
+        report.notice(
+            gaps.keySet().stream().noneMatch(id -> id.topic().equals(topic))
+                ? "Skipping a gap in " + cursor.id + ": " + gap + "."
+                : "Skipping gaps in other partitions of " + topic + ".");
       }
       gaps.put(cursor.id, ChunkBuilder.gap(tail.end(), log.start()));
     } else if (tail.end() < log.start() && log.start() >= Math.min(cursor.limit, log.stable())) {
       // There is no record to carry the start offset to the copy's replicas.
       gaps.put(cursor.id, ChunkBuilder.gap(log.start() - 1, log.start()));
     }
-    if (setsLimit) {
+    if (!policy.follows && cursor.limit == Long.MAX_VALUE) {
       cursor.limit = Math.max(log.start(), log.stable());
     }
     cursor.sourceStart = log.start();
@@ -302,10 +302,20 @@ public final class Copier {
     if (cursor != null) {
       boolean wasStopped = cursor.state == State.STOPPED;
       cursor.fail(failure, now());
-      if (cursor.state == State.STOPPED && !wasStopped) {
+      // The progress counts a topic's other partitions, of which there may be thousands.
+      if (cursor.state == State.STOPPED && !wasStopped && isOnlyStopped(cursor)) {
         report.notice(cursor.toString());
       }
     }
+  }
+
+  private boolean isOnlyStopped(CopyCursor cursor) {
+    return cursors().stream()
+        .noneMatch(
+            other ->
+                !other.id.equals(cursor.id)
+                    && other.state == State.STOPPED
+                    && other.id.topic().equals(cursor.id.topic()));
   }
 
   private static long now() {

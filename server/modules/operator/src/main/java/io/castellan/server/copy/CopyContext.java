@@ -7,6 +7,7 @@ import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.CopyFence;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.NettyTransport;
@@ -49,8 +50,24 @@ public record CopyContext(CopyReport report, NettyTransport transport, Invocatio
    */
   public ClusterClient connect(String role, ClusterTarget cluster) throws IOException {
     call.terminal().notice(role + ": " + cluster); // Scripts read the standard output.
+    return open(cluster, CLIENT);
+  }
+
+  /** Returns an unconnected client that obeys the {@link CopyFence}. */
+  public ClusterClient connectFenced(ClusterTarget cluster) throws IOException {
+    return open(
+        cluster,
+        new BrokerClientConfig(CopyFence.CLIENT_ID, CLIENT.timeouts(), CLIENT.maxResponseBytes()));
+  }
+
+  private ClusterClient open(ClusterTarget cluster, BrokerClientConfig config) throws IOException {
     return resources()
-        .add(ClusterClient.open(transport, cluster.servers(), cluster.security(), CLIENT));
+        .add(
+            ClusterClient.open(
+                transport,
+                cluster.servers(),
+                cluster.security(),
+                config.with(cluster.properties())));
   }
 
   /**

@@ -70,6 +70,11 @@ public final class CopyCursor {
     return Math.max(written, sourceStart);
   }
 
+  /** Returns whether it has reached its limit, or is stopped. Only the copier's thread asks. */
+  public boolean isOver() {
+    return isDone() || state == State.STOPPED;
+  }
+
   boolean isDone() {
     return copied >= limit && state != State.STOPPED;
   }

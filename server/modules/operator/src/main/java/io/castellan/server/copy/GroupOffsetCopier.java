@@ -244,7 +244,7 @@ public final class GroupOffsetCopier {
                 "Group "
                     + group
                     + " has members in the target, so its offsets there are left alone.");
-          } else {
+          } else if (error != ErrorCode.POLICY_VIOLATION) { // Otherwise a promotion has fenced it.
             failures.add(
                 ClusterException.of(
                     error.code(), null, "commit the offsets of group " + group + " in the target"));

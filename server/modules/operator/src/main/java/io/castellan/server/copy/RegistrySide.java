@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +63,15 @@ public final class RegistrySide {
     }
   }
 
+  /** Reads what it can of a target. Returns null if it has no registry that responds. */
+  public @Nullable RegistrySnapshot readTarget(ClusterClient client) {
+    try {
+      return export(requireTarget(client), unread -> {});
+    } catch (OperationException e) {
+      return null;
+    }
+  }
+
   /** Returns what a target lacks, and changes nothing. */
   public List<Difference> compare(ClusterClient client, RegistrySnapshot wanted) {
     return onTarget(
@@ -76,14 +86,22 @@ public final class RegistrySide {
    * Imports schemas into a target, and returns what it lacks afterwards.
    *
    * @param overwrites see {@link RegistryImport}
+   * @param isDue is asked between the reading of the target, which may take long, and the import
    */
   public List<Difference> write(
-      ClusterClient client, RegistrySnapshot wanted, boolean overwrites, CopyReport report) {
+      ClusterClient client,
+      RegistrySnapshot wanted,
+      boolean overwrites,
+      BooleanSupplier isDue,
+      CopyReport report) {
     return onTarget(
         client,
         wanted,
         (target, differences) -> {
           RegistrySnapshot before = export(target, differences::add);
+          if (!isDue.getAsBoolean()) {
+            return;
+          }
           var diff = new RegistryDiff(wanted, before);
           Map<String, String> refusals = new HashMap<>();
           // A subject that could not be read would be taken for a new one.

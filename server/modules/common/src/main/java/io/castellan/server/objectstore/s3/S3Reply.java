@@ -24,6 +24,7 @@ enum S3Reply {
   UPLOAD_COMPLETED("CompleteMultipartUploadResult"),
   DELETIONS("DeleteResult"),
   OBJECTS("ListBucketResult"),
+  VERSIONING("VersioningConfiguration"),
   UPLOADS("ListMultipartUploadsResult");
 
   /**

@@ -2,6 +2,7 @@ package io.castellan.server.objectstore.s3;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.castellan.server.objectstore.ArchivedObjectException;
 import io.castellan.server.objectstore.MissingObjectException;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.UploadThrottle;
@@ -10,11 +11,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
@@ -31,6 +34,10 @@ public final class S3Store implements ObjectStore {
 
   private static final Logger log = LoggerFactory.getLogger(LOGGERS + "S3Store");
   private static final int MAX_DELETE_KEYS = 1_000;
+
+  /** AWS's, and Alibaba's cold ones. Google's ARCHIVE and AWS's GLACIER_IR can be read at once. */
+  private static final Set<String> ARCHIVE_CLASSES =
+      Set.of("GLACIER", "DEEP_ARCHIVE", "COLDARCHIVE", "DEEPCOLDARCHIVE");
 
   private final S3Config config;
   private final S3Caller caller;
@@ -155,7 +162,12 @@ public final class S3Store implements ObjectStore {
 
   @Override
   public List<String> list(String prefix) throws IOException {
-    List<String> keys = new ArrayList<>();
+    return List.copyOf(listArchived(prefix).keySet());
+  }
+
+  @Override
+  public SortedMap<String, Boolean> listArchived(String prefix) throws IOException {
+    SortedMap<String, Boolean> keys = new TreeMap<>();
     ListObjectsV2Request.Builder next =
         ListObjectsV2Request.builder().bucket(config.bucket).prefix(prefix);
     Set<ListObjectsV2Request> seen = new HashSet<>();
@@ -163,12 +175,14 @@ public final class S3Store implements ObjectStore {
       while (seen.add(next.build())) {
         ListObjectsV2Response page =
             caller.call(S3Reply.OBJECTS, s3 -> s3.listObjectsV2(next.build()));
-        page.contents().forEach(object -> keys.add(object.key()));
+        for (var object : page.contents()) {
+          if (object.key() != null && object.key().startsWith(prefix)) {
+            String storageClass = String.valueOf(object.storageClassAsString());
+            keys.put(object.key(), ARCHIVE_CLASSES.contains(storageClass.toUpperCase(Locale.ROOT)));
+          }
+        }
         if (!requireNonNullElse(page.isTruncated(), false)) {
-          return keys.stream()
-              .filter(key -> key != null && key.startsWith(prefix))
-              .sorted()
-              .toList();
+          return keys;
         }
         next.continuationToken(page.nextContinuationToken());
       }
@@ -177,6 +191,34 @@ public final class S3Store implements ObjectStore {
     }
     throw new IOException(
         message("list", prefix + "*", "the server repeats a page of the listing"));
+  }
+
+  @Override
+  public boolean keepsVersions(String key) {
+    try {
+      return caller
+              .call(
+                  S3Reply.VERSIONING,
+                  s3 -> s3.getBucketVersioning(request -> request.bucket(config.bucket)))
+              .statusAsString()
+          != null; // A bucket whose versioning is suspended keeps the versions that it has.
+    } catch (IOException deniedOrUnknown) {
+      return hasVersion(key);
+    }
+  }
+
+  private boolean hasVersion(String key) {
+    try {
+      String version =
+          caller
+              .call(
+                  S3Reply.STORED,
+                  s3 -> s3.headObject(request -> request.bucket(config.bucket).key(key)))
+              .versionId();
+      return version != null && !version.equals("null");
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   @Override
@@ -222,6 +264,9 @@ public final class S3Store implements ObjectStore {
   }
 
   private IOException readFailure(String key, IOException cause) {
+    if (S3Failure.hasCode(cause, "InvalidObjectState")) {
+      return new ArchivedObjectException(message("read", key, String.valueOf(cause.getMessage())));
+    }
     return S3Failure.hasCode(cause, "NoSuchKey")
         ? new MissingObjectException(this, key)
         : failure("read", key, cause);

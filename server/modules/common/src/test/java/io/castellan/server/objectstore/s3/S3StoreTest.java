@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.objectstore.ArchivedObjectException;
 import io.castellan.server.objectstore.s3.ScriptedServer.Seen;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import java.io.EOFException;
@@ -30,9 +31,12 @@ import java.security.KeyStore;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -665,5 +669,38 @@ class S3StoreTest {
             "no complete response", () -> fixture.open().put("k", large, 0, large.size(), NONE));
       }
     }
+  }
+
+  @Test
+  void archivedObjectsAreToldFromMissingAndUnreadableOnes() throws IOException {
+    S3Store store = fixture.open();
+    s3.respond(
+        response(
+            200,
+            Stream.of("GLACIER", "GLACIER_IR", "DEEP_ARCHIVE")
+                .map(
+                    "<Contents><Key>%1$s</Key><StorageClass>%1$s</StorageClass></Contents>"
+                        ::formatted)
+                .collect(Collectors.joining("", "<ListBucketResult>", "</ListBucketResult>"))),
+        error(403, "InvalidObjectState"));
+    assertEquals(
+        Map.of("GLACIER", true, "GLACIER_IR", false, "DEEP_ARCHIVE", true), store.listArchived(""));
+    assertThrows(ArchivedObjectException.class, () -> store.get("GLACIER", 10));
+  }
+
+  @Test
+  void versioningShowsInTheBucketOrElseInAnObject() {
+    S3Store store = fixture.open();
+    s3.respond(
+        response(200, "<VersioningConfiguration/>"),
+        response(
+            200, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"),
+        error(403, "AccessDenied"),
+        response(200, "", "ETag: e", "x-amz-version-id: 7"),
+        error(403, "AccessDenied"),
+        response(200, "", "ETag: e"));
+    assertEquals(
+        List.of(false, true, true, false),
+        Stream.generate(() -> store.keepsVersions("k")).limit(4).toList());
   }
 }

@@ -2,6 +2,7 @@ package io.castellan.server.copy.backup;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
+import io.castellan.server.copy.Acceptance;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.store.BackupManifest;
@@ -48,7 +49,10 @@ final class BackupInspector implements CopyContext.Action {
     }
     damage.forEach(report::line);
     if (!hasBackup) {
-      throw new IOException(backups + " has no finished backup");
+      throw new IOException(
+          backups.archived().isEmpty()
+              ? backups + " has no finished backup"
+              : backups.archiveAdvice());
     }
     return damage.isEmpty();
   }
@@ -59,7 +63,7 @@ final class BackupInspector implements CopyContext.Action {
     if (carried > 0) {
       report.line("  It has " + count(carried, "topic") + " only as an earlier backup did.");
     }
-    manifest.differences().forEach(each -> report.line("  " + each));
-    manifest.accepted().forEach(each -> report.line("  Accepted: " + each));
+    Acceptance.lines(manifest.differences()).forEach(each -> report.line("  " + each));
+    Acceptance.lines(manifest.accepted()).forEach(each -> report.line("  Accepted: " + each));
   }
 }

@@ -10,17 +10,19 @@ import io.castellan.server.copy.ClusterTopics;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyRate;
 import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.EncryptionNotice;
+import io.castellan.server.copy.PositionChoice;
 import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.state.StateReader;
 import io.castellan.server.copy.store.BackupDamageException;
 import io.castellan.server.copy.store.BackupExtras;
 import io.castellan.server.copy.store.BackupManifest;
 import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.copy.store.StoreOptions;
 import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.schemas.RegistrySnapshot;
 import io.netty.buffer.Unpooled;
@@ -53,6 +55,8 @@ public final class BackupTool implements CopyContext.Action {
   @Mixin StoreOptions store = new StoreOptions();
   @Mixin ServerOptions servers = new ServerOptions();
   @Mixin TopicChoice topics = new TopicChoice();
+
+  @Mixin PositionChoice positions = new PositionChoice();
   @Mixin CopyRate rate = new CopyRate();
   @Mixin Acceptance acceptance = new Acceptance();
 
@@ -67,7 +71,7 @@ public final class BackupTool implements CopyContext.Action {
       paramLabel = "TOPIC",
       split = ",",
       description =
-          "Do not continue these topics of the earlier backups, because they were deleted or recreated")
+          "Drop these topics' earlier copies from this backup. Those that exist are copied from their start")
   List<String> forgotten = new ArrayList<>();
 
   @Option(
@@ -106,14 +110,21 @@ public final class BackupTool implements CopyContext.Action {
     var request =
         new BackupRun.Request(
             chosen,
+            positions.matcher(),
             forgotten,
             acceptance::accepts,
             isFull,
             rate.bytesPerSecond(),
-            servers.patienceMs());
+            servers.patienceMs(),
+            servers.transactionWaitMs());
     BackupStore backups = store.open(to, context);
     ClusterClient client = servers.kafka("Source", context);
     ClusterTopics found = ClusterTopics.describe(client, chosen);
+    if (topics.isSelective() || positions.isGiven()) {
+      Set<String> all = ClusterBackupSource.listTopics(client).keySet();
+      topics.warnings(all).forEach(report::notice);
+      positions.warnings(all).forEach(report::notice);
+    }
     boolean readsRegistry = servers.registry().isSource(client);
     List<Difference> differences = missing(found, readsRegistry);
     differences.addAll(found.unknownConfigs());
@@ -128,19 +139,36 @@ public final class BackupTool implements CopyContext.Action {
                     Clock.SYSTEM.wallClockMs(),
                     BackupWriter.Sizes.DEFAULT,
                     report));
-    var run = new BackupRun(writer, found, request, Clock.SYSTEM, report);
+    if (!isSameCluster(writer.parent(), client, context)) {
+      report.line("Nothing was backed up.");
+      return false;
+    }
 
-    // Before the records, so that no group is ahead of them.
-    var collector = new ExtrasCollector(servers, topics, context, writer::add);
+    var collector = new ExtrasCollector(servers, topics, context, writer::add, writer.earlier());
+    var batches =
+        new ClusterSource(
+            client,
+            name -> writer.isReading(name) ? writer.spec(name) : null,
+            request.bytesPerSecond(),
+            context.resources());
+    var run =
+        new BackupRun(
+            writer,
+            new ClusterBackupSource(client, batches, collector),
+            request,
+            Clock.SYSTEM,
+            report);
+    run.begin(found);
+    collector.readOtherServers(client);
+    run.copy();
     BackupExtras extras =
-        collector.collect(
-            client, run.copied().keySet(), writer.topics().keySet(), writer.earlier());
+        collector.extras(
+            client, writer.readTopics().keySet(), writer.topics().keySet(), run.deletedTopics());
     differences.addAll(collector.differences());
-    run.copy(
-        new ClusterSource(client, run.copied()::get, request.bytesPerSecond(), context.resources()),
-        names -> describe(client, names));
+
     // After the records, so that each of them has its schema.
     RegistrySnapshot schemas = readsRegistry ? servers.registry().read(differences::add) : null;
+    EncryptionNotice.print(schemas, client, report);
     BackupManifest.Blob earlierSchemas = writer.earlier().schemas();
     if (schemas != null) {
       extras = extras.withSchemas(writer.add(Unpooled.wrappedBuffer(schemas.toJson())));
@@ -156,18 +184,27 @@ public final class BackupTool implements CopyContext.Action {
       }
     }
     BackupManifest backup = run.finish(extras, differences);
-    backup.accepted().forEach(each -> report.notice("Accepted: " + each));
+    Acceptance.lines(backup.accepted()).forEach(each -> report.notice("Accepted: " + each));
     boolean isComplete = acceptance.settle(backup.differences(), report);
     report.line(backup.summary() + " It added " + bytes(writer.addedBytes()) + ".");
     return isComplete;
   }
 
-  private static Map<String, TopicSpec> describe(ClusterClient client, Set<String> names) {
-    try {
-      return ClusterTopics.describe(client, names::contains).topics();
-    } catch (ClusterException e) {
-      return Map.of(); // The run assumes the worst.
+  /** Returns false, and says why, if the cluster has lost what the last backup has. */
+  private boolean isSameCluster(
+      @Nullable BackupManifest last, ClusterClient client, CopyContext context) throws IOException {
+    if (last == null) {
+      return true;
     }
+    var identity = new ClusterIdentity(last, forgotten);
+    Map<String, TopicSpec> present = ClusterBackupSource.listTopics(client);
+    var source = new ClusterSource(client, present::get, Long.MAX_VALUE, context.resources());
+    boolean isLost =
+        identity.isRebuilt(present, new StateReader(client, "cluster")::acls)
+            ? !identity.isRestored(
+                ClusterTopics.describe(client, identity.topics()::contains).topics(), source)
+            : identity.isEmptied(present, source);
+    return !isLost || acceptance.settle(List.of(identity.difference()), context.report());
   }
 
   /** Returns the named topics that the cluster lacks, and fails if there is nothing to back up. */

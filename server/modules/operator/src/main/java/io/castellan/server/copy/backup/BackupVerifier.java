@@ -4,6 +4,7 @@ import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static io.castellan.server.text.NumberAndTimeFormatter.list;
 
+import io.castellan.server.copy.Acceptance;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.store.BackupDamageException;
 import io.castellan.server.copy.store.BackupIndex.Extent;
@@ -21,6 +22,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +56,9 @@ final class BackupVerifier {
       throw new IOException("A prune has changed " + store + " meanwhile. Repeat the command");
     }
     damage.forEach(report::line);
+    if (!store.archived().isEmpty()) {
+      report.line(store.archiveAdvice());
+    }
     if (!damagedData.isEmpty()) {
       report.line(
           damagedData.stream().allMatch(store::noteDamage)
@@ -74,7 +79,11 @@ final class BackupVerifier {
             + ". "
             + (damage.isEmpty()
                 ? "Nothing is damaged."
-                : "Damaged or missing: " + count(damage.size(), "object") + "."));
+                : (store.archived().isEmpty()
+                        ? "Damaged or missing: "
+                        : "Damaged, missing or archived: ")
+                    + count(damage.size(), "object")
+                    + "."));
     return damage.isEmpty();
   }
 
@@ -133,15 +142,26 @@ final class BackupVerifier {
                     losses.computeIfAbsent(loss, any -> new TreeSet<>()).add(manifest.number()));
       }
     }
+    Map<String, Integer> counts = new TreeMap<>();
     losses.forEach(
         (loss, numbers) -> {
           damage.add(loss.cause());
-          report.line(
-              "In backup"
-                  + (numbers.size() == 1 ? " " : "s ")
-                  + list(numbers)
-                  + ": "
-                  + loss.difference().text());
+          if (counts.merge(loss.id().topic(), 1, Integer::sum) <= Acceptance.MAX_ALIKE) {
+            report.line(
+                "In backup"
+                    + (numbers.size() == 1 ? " " : "s ")
+                    + list(numbers)
+                    + ": "
+                    + loss.difference().text());
+          }
+        });
+    counts.forEach(
+        (topic, total) -> {
+          if (total > Acceptance.MAX_ALIKE) {
+            report.line(
+                "Topic %s lacks %s. castellan restore --dry-run --verbose lists those of a backup."
+                    .formatted(topic, count((long) total - Acceptance.MAX_ALIKE, "further range")));
+          }
         });
   }
 }

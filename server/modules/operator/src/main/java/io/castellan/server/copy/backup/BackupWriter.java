@@ -6,6 +6,7 @@ import io.castellan.server.copy.ClusterTopics;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.copy.store.BackupDamageException;
 import io.castellan.server.copy.store.BackupExtras;
@@ -18,11 +19,13 @@ import io.castellan.server.copy.store.BackupManifest.StoredTopic;
 import io.castellan.server.copy.store.BackupStore;
 import io.castellan.server.copy.store.ExtentPacker;
 import io.castellan.server.copy.store.ExtentScan;
+import io.castellan.server.copy.store.NewestBackup;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
@@ -52,12 +55,24 @@ final class BackupWriter implements AutoCloseable {
     static final Sizes DEFAULT = new Sizes(BackupStore.OBJECT_BYTES, 1L << 30);
   }
 
+  /**
+   * What a run has found out.
+   *
+   * @param elapsedMs how long after its start it had read all records
+   */
+  record Outcome(
+      long elapsedMs,
+      List<Difference> differences,
+      List<Difference> accepted,
+      List<String> witnesses,
+      Set<String> unchanged) {}
+
   private record Marker(UUID run, long timeMs, Set<String> topics) {}
 
   private final BackupStore store;
   private final String clusterId;
   private final Predicate<String> chosen;
-  private final long timeMs;
+  private final long startMs;
   private final Sizes sizes;
   private final CopyReport report;
   private final String marker;
@@ -70,6 +85,8 @@ final class BackupWriter implements AutoCloseable {
   private final List<String> ownIndexes = new ArrayList<>();
   private final Set<PartitionId> changed = new TreeSet<>();
   private final List<Difference> gaps = new ArrayList<>();
+  private final List<Integer> earlierNumbers;
+  private long timeMs;
   private int checkpointedGaps;
   private long addedBytes;
   private @Nullable String parentKey;
@@ -88,22 +105,24 @@ final class BackupWriter implements AutoCloseable {
     this.store = store;
     this.clusterId = found.clusterId();
     this.chosen = chosen;
+    this.startMs = timeMs;
     this.timeMs = timeMs;
     this.sizes = sizes;
     this.report = report;
     List<String> manifests = store.manifests();
-    findParent(manifests);
+    int horizon = findParent(manifests);
     findOtherRuns();
     marker =
         store.putMetadata(
-            BackupKeys.stem(BackupKeys.RUNS, parent == null ? 0 : parent.number()),
+            BackupKeys.stem(BackupKeys.RUNS, horizon),
             new Marker(UUID.randomUUID(), timeMs, found.topics().keySet()));
     // A prune that has not seen the marker keeps only what is the newest now.
     List<String> current = store.manifests();
     if (!current.equals(manifests)) {
       findParent(current);
     }
-    number = current.isEmpty() ? 1 : BackupKeys.numberOf(current.get(0)) + 1;
+    earlierNumbers = current.stream().map(BackupKeys::numberOf).toList();
+    number = current.isEmpty() ? 1 : earlierNumbers.get(0) + 1;
     if (parent != null) {
       retired.addAll(parent.retired());
       topics.putAll(parent.carriedTopics());
@@ -111,17 +130,25 @@ final class BackupWriter implements AutoCloseable {
     }
   }
 
-  private void findParent(List<String> manifests) throws IOException {
+  /** Returns the number of the oldest manifest that it builds on, or 0. */
+  private int findParent(List<String> manifests) throws IOException {
     for (String key : manifests) {
-      parent =
+      BackupManifest found =
           store.manifest(
               key, damage -> report.notice(damage + ". This backup does not build on it."));
-      if (parent != null) {
-        requireSameCluster(parent);
+      if (found != null) {
+        requireSameCluster(found);
+        NewestBackup newest = NewestBackup.of(store, key, found);
+        parent = newest.manifest();
         parentKey = key;
-        return;
+        return newest.oldestNumber();
       }
     }
+    // Nothing would show that this is another cluster, or one that has lost its data.
+    if (!store.archived().isEmpty()) {
+      throw new IOException(store.archiveAdvice() + " Nothing was backed up");
+    }
+    return 0;
   }
 
   private void requireSameCluster(BackupManifest other) throws IOException {
@@ -150,6 +177,10 @@ final class BackupWriter implements AutoCloseable {
     }
   }
 
+  @Nullable BackupManifest parent() {
+    return parent;
+  }
+
   /** Returns the previous backup's. */
   BackupExtras earlier() {
     return parent == null ? BackupExtras.NONE : parent.extras();
@@ -163,30 +194,100 @@ final class BackupWriter implements AutoCloseable {
     return Collections.unmodifiableMap(topics);
   }
 
+  /** Returns the topics that this backup reads. */
+  Map<String, TopicSpec> readTopics() {
+    Map<String, TopicSpec> specs = new TreeMap<>();
+    topics.keySet().stream().filter(this::isReading).forEach(name -> specs.put(name, spec(name)));
+    return specs;
+  }
+
+  boolean isReading(String name) {
+    StoredTopic topic = topics.get(name);
+    return topic != null && !topic.carried();
+  }
+
+  TopicSpec spec(String name) {
+    return requireNonNull(topics.get(name)).spec();
+  }
+
+  /** Returns whether an earlier backup has, or has had, a topic of that name. */
+  boolean knows(String name) {
+    return topics.containsKey(name) || retired.contains(name);
+  }
+
+  boolean isRetired(String name) {
+    return retired.contains(name);
+  }
+
+  /** Dates the backup by a cut that has read the groups so long after its start. */
+  void onCut(long elapsedMs) {
+    timeMs = startMs + elapsedMs;
+    topics.replaceAll(
+        (name, topic) -> topic.carried() ? topic : topic.read(topic.spec(), number, timeMs));
+  }
+
   /** Leaves a topic to the earlier backups. */
   void forget(String name) {
     topics.remove(name);
     retire(name);
   }
 
-  /** Records that the cluster no longer has a topic. */
-  void retire(String name) {
-    retired.add(name);
+  /** Records that the cluster no longer has a topic, and returns whether that is news. */
+  boolean retire(String name) {
+    return retired.add(name);
   }
 
-  /** Adds or updates a topic. Returns false if the backup has another of that name. */
-  boolean define(String name, TopicSpec spec) {
-    retired.remove(name);
-    StoredTopic stored =
-        topics.getOrDefault(
-            name, new StoredTopic(spec, number, timeMs, false, new TreeMap<>(), List.of()));
-    boolean isSame =
-        spec.hasOrigin(stored.spec().origin()) && spec.partitions() >= stored.spec().partitions();
-    if (isSame) {
-      topics.put(
-          name, new StoredTopic(spec, stored.since(), timeMs, false, stored.logs(), List.of()));
+  /**
+   * Stops carrying the deleted topics whose own backups have all been pruned. Those that a release
+   * before 0.6 read last stay until they are forgotten, as it promised.
+   */
+  void dropExpired() {
+    for (String name : earlier().deletedTopics()) {
+      StoredTopic topic = topics.get(name);
+      if (topic != null
+          && topic.readIn() > 0
+          && retired.contains(name)
+          && earlierNumbers.stream()
+              .noneMatch(each -> topic.since() <= each && each <= topic.readIn())) {
+        topics.remove(name);
+      }
     }
-    return isSame;
+  }
+
+  /** Keeps what it has read of a topic that was deleted during this backup. */
+  void abandon(String name) {
+    StoredTopic topic = requireNonNull(topics.get(name));
+    StoredTopic old = parent == null ? null : parent.carriedTopics().get(name);
+    topics.put(
+        name,
+        old != null && old.since() == topic.since()
+            ? topic.read(topic.spec(), number, old.timeMs()).carry(old.lacks())
+            : topic.carry(
+                List.of(
+                    Kind.RECORDS.of(
+                        name, "Topic " + name + " was deleted during its first backup."))));
+    changed.removeIf(id -> id.topic().equals(name));
+    retire(name);
+  }
+
+  /** Adds or updates a topic. Returns whether it replaces another of that name. */
+  boolean define(String name, TopicSpec spec, boolean hasPositions) {
+    retired.remove(name);
+    StoredTopic stored = topics.get(name);
+    // Before Kafka 2.8, a topic has no id, and only fewer partitions show a new one.
+    boolean replaces =
+        stored != null
+            && (!spec.hasOrigin(stored.spec().origin())
+                || spec.partitions() < stored.spec().partitions());
+    if (stored == null || replaces) {
+      int last = replaces && parent != null ? parent.number() : 0;
+      stored =
+          new StoredTopic(
+              spec, number, timeMs, false, new TreeMap<>(), List.of(), number, last, false);
+      changed.removeIf(id -> id.topic().equals(name));
+    }
+    topics.put(name, (hasPositions ? stored.withPositions() : stored).read(spec, number, timeMs));
+    return replaces;
   }
 
   /** Takes over what an interrupted run with the same parent has stored of the defined topics. */
@@ -309,6 +410,16 @@ final class BackupWriter implements AutoCloseable {
     return new ExtentScan(store, indexes(), BackupManifest.logsOf(topics));
   }
 
+  /** Writes a checkpoint, and reads the indexes of some logs. */
+  ExtentScan scan(Collection<PartitionId> ids) throws IOException {
+    if (packer != null) {
+      closeIndex(checkpoint());
+    }
+    Map<PartitionId, StoredLog> logs = BackupManifest.logsOf(topics);
+    logs.keySet().retainAll(Set.copyOf(ids));
+    return new ExtentScan(store, indexes(), logs);
+  }
+
   /** Writes a checkpoint, and reads all that the store has of some logs. */
   ExtentScan scan(Map<PartitionId, StoredLog> logs, ExtentScan.Visitor visitor) throws IOException {
     if (packer != null) {
@@ -326,11 +437,10 @@ final class BackupWriter implements AutoCloseable {
   /**
    * Writes the manifest, with what backups of other topics have stored meanwhile. If two finish at
    * once, at least one sees the other's manifest after its own, and writes a further one with both.
+   * If it is killed first, {@link NewestBackup} makes up for that.
    */
-  BackupManifest finish(
-      ExtentScan scan, BackupExtras extras, List<Difference> differences, List<Difference> accepted)
-      throws IOException {
-    if (differences.isEmpty()) {
+  BackupManifest finish(ExtentScan scan, BackupExtras extras, Outcome outcome) throws IOException {
+    if (outcome.differences.isEmpty()) {
       endedRuns.addAll(coveredRuns);
     }
     Set<String> seen = new HashSet<>();
@@ -372,10 +482,13 @@ final class BackupWriter implements AutoCloseable {
               new TreeMap<>(topics),
               needed,
               merged,
-              differences,
-              Stream.concat(gaps.stream(), accepted.stream()).distinct().toList(),
+              outcome.differences,
+              Stream.concat(gaps.stream(), outcome.accepted.stream()).distinct().toList(),
               new TreeSet<>(retired),
-              endedRuns);
+              endedRuns,
+              startMs + outcome.elapsedMs,
+              outcome.witnesses,
+              outcome.unchanged);
       seen.add(publish(manifest));
     }
   }

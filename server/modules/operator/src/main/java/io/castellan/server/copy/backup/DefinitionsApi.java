@@ -20,9 +20,12 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Exports and imports AMQP's definitions through the management API. */
+/**
+ * Exports and imports AMQP's definitions and MQTT's retained messages through the management API.
+ */
 public final class DefinitionsApi {
   private static final String DEFINITIONS = "definitions";
+  private static final String MQTT = "mqtt/";
   private static final int TIMEOUT_MS = 300_000;
   private static final int MAX_BYTES = 64 << 20;
 
@@ -83,6 +86,34 @@ public final class DefinitionsApi {
     send("POST", DEFINITIONS, definitions.json().toString());
   }
 
+  /**
+   * Returns each vhost's numbers of retained messages and sessions, or none if the server has no
+   * such route.
+   */
+  JsonNode mqttState() throws IOException {
+    return JsonMappers.DEFAULT.readTree(send("GET", MQTT + "state", null));
+  }
+
+  /** Returns the page of a vhost's retained messages that follows a topic. */
+  JsonNode retained(String vhost, String after) throws IOException {
+    return postRetained(
+        segment(vhost) + "/get", JsonMappers.object().put("after", after).toString());
+  }
+
+  /** Imports a page, and returns the server's counts. */
+  public JsonNode loadRetained(String vhost, String page) throws IOException {
+    return postRetained(segment(vhost), page);
+  }
+
+  private JsonNode postRetained(String path, String json) throws IOException {
+    return JsonMappers.DEFAULT.readTree(send("POST", MQTT + "retained/" + path, json));
+  }
+
+  /** Returns whether the server has the routes for retained messages. */
+  public boolean copiesRetained() throws IOException {
+    return !mqttState().isEmpty();
+  }
+
   private String send(String method, String path, @Nullable String json) throws IOException {
     try (var client = new BlockingHttpClient(tls, TIMEOUT_MS, MAX_BYTES)) {
       var response =
@@ -95,7 +126,7 @@ public final class DefinitionsApi {
       if (response.status() == 401 || response.status() == 403) {
         throw new IOException(
             "the login was refused. Set an administrator's amqp.user and amqp.password in the file of --command-config");
-      } else if (response.status() == 404 && !path.equals(DEFINITIONS)) {
+      } else if (response.status() == 404 && method.equals("GET") && !path.equals(DEFINITIONS)) {
         return "[]"; // From RabbitMQ, or from an older Castellan.
       } else if (response.body() == null) {
         throw new IOException("they are larger than 64 MiB");
@@ -110,7 +141,8 @@ public final class DefinitionsApi {
       }
       return response.body();
     } catch (IOException e) {
-      throw new IOException("Cannot copy AMQP's definitions at " + url + ": " + e.getMessage(), e);
+      String what = path.startsWith(MQTT) ? "MQTT's retained messages" : "AMQP's definitions";
+      throw new IOException("Cannot copy " + what + " at " + url + ": " + e.getMessage(), e);
     }
   }
 }

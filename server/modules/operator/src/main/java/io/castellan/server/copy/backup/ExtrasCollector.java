@@ -1,8 +1,10 @@
 package io.castellan.server.copy.backup;
 
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
-import io.castellan.kafka.protocol.ErrorCode;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.TopicChoice;
@@ -15,17 +17,19 @@ import io.castellan.server.copy.state.ClusterState.StoredLogin;
 import io.castellan.server.copy.state.GroupSnapshot;
 import io.castellan.server.copy.state.StateReader;
 import io.castellan.server.copy.store.BackupExtras;
+import io.castellan.server.copy.store.BackupExtras.RetainedPage;
 import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
+import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.QuotaCalls.EntityQuota;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Reads everything but the topics for a backup. */
@@ -34,55 +38,72 @@ final class ExtrasCollector {
   private final TopicChoice topics;
   private final CopyContext context;
   private final BackupExtras.BlobSink blobs;
+  private final BackupExtras earlier;
   private final List<Difference> unread = new ArrayList<>();
+  private @Nullable Reading reading;
+  private @Nullable ZnodeCopier tree;
+  private List<Blob> znodes = List.of();
+  private BackupExtras.@Nullable AmqpPart amqp;
 
+  /** Takes the previous backup's extras. */
   ExtrasCollector(
-      ServerOptions servers, TopicChoice topics, CopyContext context, BackupExtras.BlobSink blobs) {
+      ServerOptions servers,
+      TopicChoice topics,
+      CopyContext context,
+      BackupExtras.BlobSink blobs,
+      BackupExtras earlier) {
     this.servers = servers;
     this.topics = topics;
     this.context = context;
     this.blobs = blobs;
+    this.earlier = earlier;
+  }
+
+  /** Call it before the first cut, because znodes and fed queues hold positions too. */
+  void readOtherServers(ClusterClient client) throws IOException, InterruptedException {
+    tree = servers.zooKeeper(context);
+    try {
+      znodes = tree == null ? List.of() : tree.save(blobs);
+    } catch (ClusterException e) {
+      unread.add(Kind.ZNODES.of(e.getMessage()));
+      tree = null;
+    }
+    amqp = definitions(client);
+  }
+
+  /** Reads the groups, ACLs, quotas and users for a cut. The last reading counts. */
+  void readState(ClusterClient client) throws InterruptedException {
+    reading =
+        CopyContext.retryUntil(
+            servers.patienceMs(), () -> read(client), each -> each.reader.isFinal());
   }
 
   /**
-   * Call it before the records are read, so that no group is ahead of them.
+   * Returns what the backup stores.
    *
-   * @param copied the topics that this backup reads
+   * @param copied the topics that this backup has read
    * @param kept all its topics, with those that it takes over from the earlier backup
+   * @param deleted those of them that the cluster no longer has
    */
-  BackupExtras collect(
-      ClusterClient client, Set<String> copied, Set<String> kept, BackupExtras earlier)
+  BackupExtras extras(
+      ClusterClient client, Set<String> copied, Set<String> kept, Set<String> deleted)
       throws IOException, InterruptedException {
-    Set<String> deleted =
-        client
-            .metadata(kept.stream().filter(name -> !copied.contains(name)).toList())
-            .topics()
-            .stream()
-            .filter(topic -> topic.errorCode() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code())
-            .map(topic -> String.valueOf(topic.name()))
-            .collect(Collectors.toCollection(TreeSet::new));
-    Reading reading =
-        CopyContext.retryUntil(
-            servers.patienceMs(),
-            () -> read(client, copied, earlier),
-            each -> each.reader.isFinal());
-    unread.addAll(reading.reader.unread());
+    unread.addAll(requireNonNull(reading).reader.unread());
     ClusterState now = reading.state;
-    ZnodeCopier tree = servers.zooKeeper(context);
-    List<Blob> znodes = List.of();
     List<StoredLogin> users = now.users();
     try {
       if (tree != null) {
-        znodes = tree.save(blobs);
         users = tree.withCredentials(users, String.valueOf(client.metadata(List.of()).clusterId()));
       }
     } catch (ClusterException e) {
       unread.add(Kind.ZNODES.of(e.getMessage()));
     }
     listUsers(users);
+
     // Kafka deletes a topic's offsets with it, and those of one that is not read would be too far.
     GroupSnapshot groups =
         now.groups()
+            .inTopics(copied::contains)
             .plusOffsets(
                 earlier
                     .state()
@@ -90,7 +111,6 @@ final class ExtrasCollector {
                     .inTopics(name -> kept.contains(name) && !copied.contains(name)));
     boolean knowsAcls = unread.stream().noneMatch(each -> each.is(Kind.UNREAD, "acls"));
     List<AclCreation> acls = acls(now.acls(), earlier.acls(), kept, knowsAcls ? deleted : kept);
-    BackupExtras.AmqpPart amqp = definitions();
     return BackupExtras.of(
         new ClusterState(groups, acls, now.quotas(), users),
         amqp,
@@ -107,7 +127,7 @@ final class ExtrasCollector {
   private record Reading(ClusterState state, StateReader reader) {}
 
   /** A backup of some topics takes over the earlier quotas and users if it may not read them. */
-  private Reading read(ClusterClient client, Set<String> copied, BackupExtras earlier) {
+  private Reading read(ClusterClient client) {
     StateReader reader = new StateReader(client, "cluster");
     StateReader optional = new StateReader(client, "cluster");
     StateReader access = topics.isEverything() ? reader : optional;
@@ -124,7 +144,7 @@ final class ExtrasCollector {
     boolean takesOver = !optional.unread().isEmpty();
     return new Reading(
         new ClusterState(
-            reader.groups(copied::contains),
+            reader.groups(topics.filter(TopicChoice::isInternal)),
             reader.acls(),
             takesOver ? earlier.quotas() : quotas,
             takesOver ? earlier.users() : users),
@@ -169,9 +189,15 @@ final class ExtrasCollector {
     }
   }
 
-  private BackupExtras.@Nullable AmqpPart definitions() {
+  private BackupExtras.@Nullable AmqpPart definitions(ClusterClient client) {
     DefinitionsApi api = servers.amqp();
     if (api == null) {
+      if (topics.isEverything() && hasQueueServer(client)) {
+        context
+            .report()
+            .line(
+                "Without --amqp, the backup leaves out the queue server's definitions and messages, and MQTT's retained messages and sessions.");
+      }
       return null;
     }
     try {
@@ -179,10 +205,67 @@ final class ExtrasCollector {
       export.feeds().forEach(queue -> addPosition(api, queue));
       return new BackupExtras.AmqpPart(
           blobs.add(Unpooled.wrappedBuffer(export.json().toString().getBytes(UTF_8))),
-          api.streamTopics());
+          api.streamTopics(),
+          retained(api));
     } catch (IOException e) {
       unread.add(Kind.AMQP.of(String.valueOf(e.getMessage())));
       return null;
+    }
+  }
+
+  /** Its topics are private, so only its config shows it. */
+  private static boolean hasQueueServer(ClusterClient client) {
+    String key = "castellan.amqp.enable";
+    try {
+      int broker = client.liveBrokers().stream().findFirst().orElse(-1);
+      var config =
+          client.send(broker, ConfigCalls.describe(ConfigTarget.broker(broker), List.of(key)));
+      return Boolean.parseBoolean(config.value(key).orElse(""));
+    } catch (ClusterException unknown) {
+      return false;
+    }
+  }
+
+  /** Stores MQTT's retained messages a page at a time, and says what the backup leaves out. */
+  private @Nullable List<RetainedPage> retained(DefinitionsApi api) {
+    String leftOut = "The backup leaves out the messages in classic and quorum queues, ";
+    List<RetainedPage> pages = new ArrayList<>();
+    try {
+      JsonNode vhosts = api.mqttState();
+      if (vhosts.isEmpty()) {
+        context
+            .report()
+            .line(
+                leftOut
+                    + "and any MQTT sessions and retained messages. Servers give out the latter from Castellan 0.6 on.");
+        return null;
+      }
+      long sessions = vhosts.valueStream().mapToLong(each -> each.path("sessions").asLong()).sum();
+      context
+          .report()
+          .line(
+              leftOut
+                  + "delayed messages, MQTT's wills, and "
+                  + count(sessions, "MQTT session")
+                  + ".");
+      for (JsonNode each : vhosts) {
+        if (each.path("retained").asLong() > 0) {
+          addPages(api, each.path("vhost").asText(), pages);
+        }
+      }
+    } catch (IOException e) {
+      unread.add(Kind.AMQP.of("retained", String.valueOf(e.getMessage())));
+    }
+    return pages;
+  }
+
+  private void addPages(DefinitionsApi api, String vhost, List<RetainedPage> pages)
+      throws IOException {
+    for (String after = ""; after != null; ) {
+      JsonNode page = api.retained(vhost, after);
+      Blob content = blobs.add(Unpooled.wrappedBuffer(JsonMappers.bytes(page)));
+      pages.add(new RetainedPage(vhost, page.path("messages").size(), content));
+      after = page.path("next").textValue();
     }
   }
 

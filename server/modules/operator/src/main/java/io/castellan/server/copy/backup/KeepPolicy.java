@@ -95,6 +95,9 @@ record KeepPolicy(int last, long withinMs) {
     if (manifest.finished()) {
       subjects.add("the location");
       topics.stream().filter(due::contains).sorted().forEach(name -> subjects.add("topic " + name));
+      if (!topics.isEmpty()) {
+        subjects.add("those with topics"); // All of them may have been deleted by accident.
+      }
       if (manifest.extras().amqp() != null) {
         subjects.add("AMQP's definitions");
       }

@@ -51,7 +51,7 @@ final class PruneTool implements CopyContext.Action {
             within == null ? 0 : LocationOptions.ageMs("--keep-within", within));
     BackupStore store = location.open(context);
     context.call().terminal().notice("Location: " + store);
-    return new BackupPruner(store, BackupStore.OBJECT_BYTES, isDryRun, context.report())
-        .prune(policy, Clock.SYSTEM.wallClockMs());
+    return new BackupPruner(store, BackupStore.OBJECT_BYTES, context.report())
+        .prune(policy, Clock.SYSTEM.wallClockMs(), isDryRun);
   }
 }

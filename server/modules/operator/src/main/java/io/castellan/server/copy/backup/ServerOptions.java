@@ -42,8 +42,9 @@ public final class ServerOptions {
   @Option(
       names = "--wait",
       paramLabel = "SECONDS",
-      description = "How long to retry without progress (default: 120)")
-  int waitSeconds = 120;
+      description =
+          "How long to retry without progress (default: 120), and a backup waits for an open transaction (default: 960)")
+  @Nullable Integer waitSeconds;
 
   private @Nullable ClusterTarget target;
 
@@ -75,10 +76,19 @@ public final class ServerOptions {
   }
 
   public long patienceMs() {
-    if (waitSeconds < 1) {
+    return waitMs(120);
+  }
+
+  /** By default, brokers abort a transaction after 15 minutes at the latest. */
+  long transactionWaitMs() {
+    return waitMs(960);
+  }
+
+  private long waitMs(int defaultSeconds) {
+    if (waitSeconds != null && waitSeconds < 1) {
       throw new ConfigException("--wait must be at least 1");
     }
-    return 1000L * waitSeconds;
+    return 1000L * Objects.requireNonNullElse(waitSeconds, defaultSeconds);
   }
 
   public ClusterClient kafka(String role, CopyContext context) throws IOException {

@@ -196,20 +196,23 @@ public final class ChunkBuilder {
     return new Chunk(range.from(), to, minTimestamp, maxTimestamp, records, firstHole, out);
   }
 
-  /** Returns the offset of the first record that is later than a time, or -1. */
-  public static long firstAfter(ByteBuf batches, long from, long timestamp)
+  /** Sees a record. */
+  public interface TimestampVisitor {
+    void visit(long offset, long timestamp);
+  }
+
+  /** Visits the records in a range, without the markers. */
+  public static void forEachTimestamp(ByteBuf batches, OffsetRange range, TimestampVisitor visitor)
       throws InvalidRecordException {
     try (EntryReader reader = new EntryReader(MAX_RECORD_BYTES)) {
       for (Records entries = new Records().wrap(batches); entries.next(); ) {
-        if (entries.maxTimestamp() > timestamp && !entries.batch().isControl()) {
-          for (reader.open(entries); reader.next(); ) {
-            if (reader.record().offset() >= from && reader.record().timestamp() > timestamp) {
-              return reader.record().offset();
-            }
+        for (reader.open(entries); !entries.batch().isControl() && reader.next(); ) {
+          long offset = reader.record().offset();
+          if (range.from() <= offset && offset < range.to()) {
+            visitor.visit(offset, reader.record().timestamp());
           }
         }
       }
     }
-    return -1;
   }
 }

@@ -2,6 +2,7 @@ package io.castellan.server.copy.core;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.util.Locale;
@@ -23,6 +24,8 @@ public record Difference(String name, String text) {
     RECORDS,
     /** The source deleted records of a topic before they were copied. */
     GAP,
+    /** An application's position may be ahead of what it wrote, which concerns a topic. */
+    CUT,
     /** A compacted topic keeps keys that its source has deleted. */
     KEYS,
     /** A topic's config differs. */
@@ -65,6 +68,12 @@ public record Difference(String name, String text) {
   /** Returns the topic, group or the like that it is about. */
   public String subject() {
     return URLDecoder.decode(name.substring(name.indexOf(':') + 1), UTF_8);
+  }
+
+  /** Returns whether its subject is a topic that lacks records. */
+  @JsonIgnore
+  public boolean isAboutRecords() {
+    return is(Kind.RECORDS) || is(Kind.GAP);
   }
 
   public boolean is(Kind kind, String subject) {

@@ -17,8 +17,16 @@ import org.jspecify.annotations.Nullable;
  * @param config its overrides, and the values of the keys that {@link CopiedConfig} pins
  */
 public record TopicSpec(String origin, int partitions, int replicas, Map<String, String> config) {
+  /** Starts a restore's marks, so that it and a mirror do not take each other's topics. */
+  public static final String RESTORE_MARK = "backup/";
+
   public static String originOf(@Nullable String clusterId, String name, Uuid id) {
     return clusterId + "/" + name + (id.isZero() ? "" : "/" + id);
+  }
+
+  /** Returns the name of the topic with an origin. */
+  public static String nameOf(String origin) {
+    return origin.split("/", -1)[1];
   }
 
   /** A topic that gets an id in an upgrade stays the same. */
@@ -33,6 +41,11 @@ public record TopicSpec(String origin, int partitions, int replicas, Map<String,
   /** Returns the origin of the topic that is being copied into this one, or null. */
   public @Nullable String copyOf() {
     return config.get(TopicConfig.COPY_KEY);
+  }
+
+  /** Returns whether a restore has begun to fill it, and has not finished. */
+  public boolean awaitsRestore() {
+    return config.getOrDefault(TopicConfig.COPY_KEY, "").startsWith(RESTORE_MARK);
   }
 
   public static List<PartitionId> partitionsOf(Map<String, TopicSpec> topics) {

@@ -3,13 +3,12 @@ package io.castellan.server.copy.mirror;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.copy.ClusterLogs;
-import io.castellan.server.copy.Copier;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.GroupOffsetCopier;
 import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TopicChoice;
-import io.castellan.server.copy.TopicMarks;
 import io.castellan.server.copy.core.CopiedConfig;
+import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.copy.state.GroupSnapshot;
 import io.castellan.server.copy.state.StateReader;
@@ -18,53 +17,155 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.admin.PartitionCalls;
+import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the progress of the source's consumers: their groups' offsets, and the deletion of what
- * Kafka Streams has consumed. One thread at a time runs it, beside the copier's.
+ * Kafka Streams has consumed. Both pass a {@link PositionGate}. One thread at a time runs it,
+ * beside the copier's.
  */
 final class GroupFollower {
+  private static final long POLL_MS = 20;
+
+  /**
+   * The progress at one time.
+   *
+   * @param topics those that were followed then
+   * @param starts those of the repartition topics
+   * @param failures what could not be read
+   */
+  private record Progress(
+      Map<String, TopicSpec> topics,
+      Map<PartitionId, Long> starts,
+      GroupSnapshot groups,
+      List<String> failures) {}
+
+  private final MirrorLogs mirror;
   private final ClusterClient source;
   private final ClusterClient target;
-  private final Copier copier;
+  private final Supplier<Set<String>> promoted;
+  private final boolean withAllConfigs;
   private final CopyReport report;
   private final GroupOffsetCopier offsets;
+  private final PositionGate<Progress> gate;
+  private final OverdueNotice overdue;
 
-  /** Takes clients of its own, because a broker answers a connection's requests in order. */
-  GroupFollower(ClusterClient source, ClusterClient target, Copier copier, CopyReport report) {
-    this.source = source;
+  /**
+   * Takes clients of its own, because a broker answers a connection's requests in order.
+   *
+   * @param promoted asks the target which topics have been promoted
+   */
+  GroupFollower(
+      MirrorLogs mirror,
+      ClusterClient target,
+      Supplier<Set<String>> promoted,
+      boolean withAllConfigs,
+      CopyReport report) {
+    this.mirror = mirror;
+    this.source = mirror.source();
     this.target = target;
-    this.copier = copier;
+    this.promoted = promoted;
+    this.withAllConfigs = withAllConfigs;
     this.report = report;
     offsets = new GroupOffsetCopier(target, report);
+    gate = new PositionGate<>(mirror, topic -> true);
+    overdue = new OverdueNotice("Groups' offsets", report);
   }
 
-  /** Returns the failures. */
-  List<String> update(Map<String, TopicSpec> topics, boolean withAllConfigs) {
+  /**
+   * Returns the failures, or null if the offsets are overdue.
+   *
+   * @param waitMs how long the records may take to catch up, before the next run looks again
+   */
+  @Nullable List<String> update(long waitMs) throws InterruptedException {
+    List<String> failures = new ArrayList<>();
+    pass(failures);
+    gate.refresh();
+    pass(failures);
+    if (gate.isHolding()) {
+      if (!overdue.check(gate)) {
+        return failures;
+      }
+      // A new group must not start at the end, and a reset must not wait.
+      Progress now = read();
+      failures.addAll(now.failures);
+      GroupSnapshot held = HeldGroups.of(now.groups, now.topics.keySet(), target);
+      write(new Progress(now.topics, Map.of(), held, List.of()), failures);
+      return failures.isEmpty() ? null : failures;
+    }
+    overdue.reset();
+    gate.begin(this::read);
+    long deadlineMs = Clock.SYSTEM.monotonicMs() + waitMs;
+    for (pass(failures);
+        gate.isHolding() && Clock.SYSTEM.monotonicMs() < deadlineMs;
+        pass(failures)) {
+      TimeUnit.MILLISECONDS.sleep(POLL_MS);
+    }
+    return failures;
+  }
+
+  private Progress read() {
+    Map<String, TopicSpec> topics = mirror.followed().get();
     // Before the groups, so that no copied offset is below a start.
     Map<PartitionId, Long> starts = repartitionStarts(topics);
     StateReader reader = new StateReader(source, "source");
-    GroupSnapshot groups = reader.groups(topics::containsKey);
-    Map<PartitionId, Long> ends = new HashMap<>(copier.ends());
+    Set<String> moved = promoted.get();
+    GroupSnapshot groups = reader.groups(name -> topics.containsKey(name) || moved.contains(name));
+    return new Progress(
+        topics, starts, groups, reader.unread().stream().map(Difference::text).toList());
+  }
+
+  private void pass(List<String> failures) {
+    PositionGate.Passed<Progress> passed = gate.poll();
+    if (passed != null) {
+      Progress progress = passed.positions();
+      // The offsets in a topic that has been recreated mean nothing in the old one's copy.
+      Map<String, TopicSpec> same = new HashMap<>(progress.topics);
+      same.entrySet()
+          .removeIf(each -> !each.getValue().origin().equals(passed.origins().get(each.getKey())));
+      failures.addAll(progress.failures);
+      write(new Progress(same, progress.starts, progress.groups, List.of()), failures);
+    }
+  }
+
+  private void write(Progress progress, List<String> failures) {
     // The copier may not have noticed a promotion yet.
-    Set<String> marked = TopicMarks.marked(target, topics.keySet());
-    ends.keySet().removeIf(id -> !marked.contains(id.topic()));
-    List<String> failures = new ArrayList<>();
-    reader.unread().forEach(each -> failures.add(each.text()));
-    offsets.write(groups.commits(), ends, false).forEach(each -> failures.add(each.getMessage()));
+    Set<String> moved = promoted.get();
+    Map<String, TopicSpec> followed = mirror.followed().get();
+    Map<PartitionId, Long> ends = new HashMap<>(mirror.copier().ends());
+    ends.keySet()
+        .removeIf(
+            id -> {
+              TopicSpec then = progress.topics.get(id.topic());
+              TopicSpec now = followed.get(id.topic());
+              return then == null
+                  || now == null
+                  || !now.hasOrigin(then.origin())
+                  || moved.contains(id.topic());
+            });
+    offsets
+        .write(progress.groups.commits(), ends, false)
+        .forEach(each -> failures.add(each.getMessage()));
+    // The config of a group that has moved belongs to the target.
+    Set<String> gone = progress.groups.inTopics(moved::contains).offsets().keySet();
+    GroupSnapshot groups =
+        progress.groups.within(ends).withConfigsOf(group -> !gone.contains(group));
     new StateWriter(target, report, 0)
-        .sharesAndConfigs((withAllConfigs ? groups : groups.withReadersConfigs()).within(ends));
+        .sharesAndConfigs(withAllConfigs ? groups : groups.withReadersConfigs());
+    Map<PartitionId, Long> starts = new HashMap<>(progress.starts);
     starts.keySet().retainAll(ends.keySet());
     starts.replaceAll((id, start) -> Math.min(start, requireNonNull(ends.get(id))));
     if (!starts.isEmpty()) {
       trim(starts, failures);
     }
-    return failures;
   }
 
   /** Streams turns retention off for these topics. One that has a retention is left to it. */

@@ -16,8 +16,11 @@ import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TargetTopics;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.TopicMarks;
 import io.castellan.server.copy.core.Difference;
+import io.castellan.server.copy.core.TopicAcls;
 import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.mirror.PositionTopics.Role;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -32,6 +35,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -44,6 +48,10 @@ import org.jspecify.annotations.Nullable;
  * records.
  */
 final class Mirror {
+  /**
+   * How often the positions in topics are looked at, and how long groups' offsets wait in one run.
+   */
+  private static final long GATE_MS = 500;
 
   private final MirrorTool options;
   private final CopyReport report;
@@ -56,7 +64,15 @@ final class Mirror {
   private final Copier copier;
   private final MirrorMetrics metrics;
 
-  private final Set<String> promoted = new HashSet<>();
+  private final Set<String> promoted = ConcurrentHashMap.newKeySet();
+
+  /** The topics that the last update refused. */
+  private Set<String> refused = Set.of();
+
+  /**
+   * Those that were refused twice, and so not just by a broker that lags. Nothing waits for them.
+   */
+  private volatile Set<String> givenUp = Set.of();
 
   /** Replaced and never changed, because the groups' thread reads it. */
   private volatile Map<String, TopicSpec> followed = Map.of();
@@ -81,13 +97,27 @@ final class Mirror {
         && sharesTopicsOrBrokers(source.allMetadata(), target.allMetadata())) {
       throw new ConfigException("--from and --to are the same cluster, " + sourceId);
     }
-    targetTopics = new TargetTopics(target, options.target, options.takesEmpty, report);
+    if (options.topics.isSelective() || options.positions.isGiven()) {
+      Set<String> all =
+          source.allMetadata().topics().stream()
+              .map(topic -> String.valueOf(topic.name()))
+              .collect(Collectors.toSet());
+      options.topics.warnings(all).forEach(report::notice);
+      options.positions.warnings(all).forEach(report::notice);
+    }
+    ClusterClient fenced = options.clusters.fencedTarget(context);
+    targetTopics = new TargetTopics(fenced, options.target, options.takesEmpty, report);
     MirrorSchemas schemas = options.clusters.schemas(source, target);
     boolean usesApi = (options.schemas || schemas.from().isGiven()) && schemas.usesApi();
     chosen = named.or(name -> options.schemas && !usesApi && name.equals(TopicChoice.SCHEMAS));
+    var positions =
+        new PositionTopics(
+            new ClusterSource(source, name -> followed.get(name), rate, context.resources()),
+            () -> followed,
+            options.positions.matcher());
     copier =
         new Copier(
-            new ClusterSource(source, name -> followed.get(name), rate, context.resources()),
+            positions,
             new ClusterSink(target, targetTopics::mark),
             new Copier.Policy(
                 true,
@@ -95,14 +125,17 @@ final class Mirror {
                 rate,
                 "Delete the target's topic to copy it again, or keep it with promote --force."),
             report);
-    scheduleUpdates(context.resources());
+    scheduleUpdates(fenced, positions, context.resources());
     if (usesApi) {
       context.call().terminal().notice("Target's registry: " + schemas.to().requireTarget(target));
     }
     schemaUpdate =
         usesApi
             ? schedule(
-                () -> schemas.copy(report).stream().map(Difference::text).toList(),
+                () ->
+                    schemas.copy(() -> isFollowing(promotedNow(target)), report).stream()
+                        .map(Difference::text)
+                        .toList(),
                 thread("schemas"),
                 0)
             : null;
@@ -113,15 +146,20 @@ final class Mirror {
     }
   }
 
-  private void scheduleUpdates(Closer resources) {
+  private void scheduleUpdates(ClusterClient fenced, PositionTopics positions, Closer resources) {
     schedule(this::update, Runnable::run, intervalMs());
     ClusterClient from = resources.add(source.copy());
-    ClusterClient to = resources.add(target.copy());
-    var groups = new GroupFollower(from, to, copier, report);
-    schedule(
-        () -> groups.update(followed, options.topics.isEverything()),
-        thread("groups"),
-        intervalMs());
+    ClusterClient to = resources.add(fenced.copy());
+    var groups =
+        new GroupFollower(
+            logs(from), to, () -> promotedNow(to), options.topics.isEverything(), report);
+    long gateMs = Math.min(GATE_MS, intervalMs());
+    schedule(() -> groups.update(gateMs), thread("groups"), intervalMs());
+    MirrorLogs logs = logs(resources.add(source.copy()));
+    Executor gates = thread("positions");
+    for (Role role : List.of(Role.CHANGELOG, Role.OFFSETS)) {
+      updates.add(new PeriodicUpdate(positions.gate(role, logs, report), gates, 0, gateMs, report));
+    }
     if (options.acls) {
       schedule(
           () -> {
@@ -131,6 +169,29 @@ final class Mirror {
           thread("acls"),
           intervalMs());
     }
+  }
+
+  private MirrorLogs logs(ClusterClient from) {
+    return new MirrorLogs(
+        from,
+        copier,
+        () -> followed,
+        name -> chosen.test(name) && !promoted.contains(name) && !givenUp.contains(name));
+  }
+
+  /**
+   * Returns the promoted topics, including those that the copier has yet to notice. Thread-safe.
+   */
+  private Set<String> promotedNow(ClusterClient to) {
+    Set<String> names = new HashSet<>(followed.keySet());
+    names.removeAll(TopicMarks.marked(to, names));
+    names.addAll(promoted);
+    return names;
+  }
+
+  /** Returns false if these are all followed topics. Thread-safe. */
+  private boolean isFollowing(Set<String> moved) {
+    return moved.isEmpty() || !moved.containsAll(followed.keySet());
   }
 
   private PeriodicUpdate schedule(PeriodicUpdate.Task task, Executor executor, long delayMs) {
@@ -200,7 +261,12 @@ final class Mirror {
   }
 
   private void copyAcls(ClusterClient from, ClusterClient to) {
-    AclCopier.add(to, AclCopier.read(from, chosen, "source"), report);
+    var acls = AclCopier.read(from, chosen, "source");
+    // An ACL that the operator deletes after a promotion must not return.
+    Set<String> moved = promotedNow(to);
+    if (isFollowing(moved)) {
+      AclCopier.add(to, TopicAcls.withoutOtherTopics(acls, name -> !moved.contains(name)), report);
+    }
   }
 
   /** A forced promotion must be noticed although the source is down. */
@@ -241,6 +307,8 @@ final class Mirror {
     promoted.addAll(released);
     refusals.putAll(found.failures());
     refusals.values().forEach(report::notice);
+    givenUp = refusals.keySet().stream().filter(refused::contains).collect(Collectors.toSet());
+    refused = refusals.keySet();
     found.unknownConfigs().forEach(each -> report.notice(each.text()));
     metrics.refusedTopics = refusals.size();
     awaitsTopics = !refusals.keySet().stream().allMatch(targetTopics::isOrdinary);
@@ -251,8 +319,17 @@ final class Mirror {
   }
 
   private void assign(Map<String, TopicSpec> topics) {
+    // A cursor must not speak for a later topic of the same name.
+    Map<String, TopicSpec> same = new TreeMap<>(followed);
+    same.entrySet()
+        .removeIf(
+            each ->
+                !each.getValue()
+                    .hasOrigin(topics.getOrDefault(each.getKey(), each.getValue()).origin()));
+    if (same.size() < followed.size()) {
+      copier.assign(TopicSpec.partitionsOf(same));
+    }
     followed = topics;
-
     copier.assign(TopicSpec.partitionsOf(followed));
   }
 }

@@ -62,6 +62,7 @@ final class MirrorClusters {
           "The registry that gets them (default: the target's schema.registry.url, or that of a broker on this machine)")
   @Nullable String toRegistry;
 
+  private @Nullable ClusterTarget targetCluster;
   private @Nullable RegistrySide sourceRegistry;
   private @Nullable RegistrySide targetRegistry;
 
@@ -74,7 +75,13 @@ final class MirrorClusters {
   ClusterClient target(CopyContext context) throws IOException {
     ClusterTarget cluster = resolve("--to", to, toConfig, toProfile, context);
     targetRegistry = new RegistrySide("--to-schema-registry", toRegistry, cluster);
+    targetCluster = cluster;
     return context.connect("Target", cluster);
+  }
+
+  /** Returns a client that cannot change a promoted topic. Call it after {@link #target}. */
+  ClusterClient fencedTarget(CopyContext context) throws IOException {
+    return context.connectFenced(requireNonNull(targetCluster));
   }
 
   /** Call it after {@link #source} and {@link #target}, with their clients. */

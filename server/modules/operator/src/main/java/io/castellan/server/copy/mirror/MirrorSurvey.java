@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.server.copy.ClusterLogs;
 import io.castellan.server.copy.ClusterTopics;
+import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.PartitionFailures;
 import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.core.CopiedConfig;
@@ -34,7 +35,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** One look at both clusters of a mirror. It changes nothing. */
 final class MirrorSurvey {
@@ -50,6 +53,11 @@ final class MirrorSurvey {
   /** The differences that a promotion cannot remove. */
   final List<Difference> differences = new ArrayList<>();
 
+  /** The source's topics whose last records the target may lack. */
+  final Set<String> incomplete = new TreeSet<>();
+
+  boolean hasSource = true;
+
   /** What a promotion copies. */
   GroupSnapshot groups = GroupSnapshot.NONE;
 
@@ -58,6 +66,7 @@ final class MirrorSurvey {
   /** The source's SCRAM users that the target lacks. It may have other ways to log in. */
   final Set<String> missingUsers = new TreeSet<>();
 
+  private final Map<Difference, String> topicsOfUnread = new HashMap<>();
   private final ClusterClient source;
   private final ClusterClient target;
   private final MirrorSchemas schemas;
@@ -96,16 +105,53 @@ final class MirrorSurvey {
     try {
       compareWithSource(logs);
     } catch (ClusterException e) {
+      hasSource = false;
+      groups = GroupSnapshot.NONE;
       differences.add(
           Kind.UNREAD.of("source", "Cannot compare with the source. " + e.getMessage()));
       ends.forEach(
           (id, end) ->
               differences.add(
-                  Kind.UNREAD.of(
-                      "source",
-                      id + " lacks whatever the source has from offset " + end + " on.")));
+                  about(
+                      id,
+                      Kind.UNREAD.of(
+                          "source",
+                          id + " lacks whatever the source has from offset " + end + " on."))));
     }
     return this;
+  }
+
+  private Difference about(PartitionId id, Difference difference) {
+    topicsOfUnread.put(difference, id.topic());
+    return difference;
+  }
+
+  /** Returns the topic of a difference that each of its partitions can have, or null. */
+  @Nullable String topicOf(Difference difference) {
+    return difference.is(Kind.RECORDS) || difference.is(Kind.KEYS)
+        ? difference.subject()
+        : topicsOfUnread.get(difference);
+  }
+
+  /** Returns the mirrored topics that are not chosen, and lack what the source has now. */
+  Set<String> laggingOthers(long patienceMs) throws InterruptedException {
+    Map<String, TopicSpec> others =
+        ClusterTopics.describe(target, name -> !copies.containsKey(name)).topics();
+    others.values().removeIf(topic -> topic.copyOf() == null);
+    PartitionFailures unknown = (id, e) -> {};
+    Map<PartitionId, Long> wanted =
+        sourceLogs.ends(sourceLogs.locate(TopicSpec.partitionsOf(others), unknown), unknown);
+    return CopyContext.retryUntil(
+        patienceMs,
+        () -> {
+          Map<PartitionId, Long> now =
+              targetLogs.ends(targetLogs.locate(wanted.keySet(), unknown), unknown);
+          return wanted.entrySet().stream()
+              .filter(end -> now.getOrDefault(end.getKey(), 0L) < end.getValue())
+              .map(end -> end.getKey().topic())
+              .collect(Collectors.toCollection(TreeSet::new));
+        },
+        Set::isEmpty);
   }
 
   /** Reads the quotas, which {@link #run} does only for a whole cluster. */
@@ -133,6 +179,10 @@ final class MirrorSurvey {
   }
 
   private void compareWithSource(Map<PartitionId, OffsetRange> logs) {
+    source.metadata(List.of()); // It fails sooner than the reading of the groups.
+    // Before the topics and their ends, which then have all that the groups wrote before.
+    StateReader from = new StateReader(source, "source");
+    GroupSide all = GroupSide.read(from, copies.keySet());
     Predicate<String> chosen = choice.filter(TopicChoice::isInternal).or(copies::containsKey);
     ClusterTopics found = ClusterTopics.describe(source, chosen);
     Map<String, TopicSpec> originals = originals(found);
@@ -145,11 +195,11 @@ final class MirrorSurvey {
     }
     checkUncopied(found.topics());
     Map<PartitionId, OffsetRange> wanted = wantedLogs(originals, logs);
+    incomplete.remove(TopicChoice.SCHEMAS);
 
-    StateReader from = new StateReader(source, "source");
     StateReader to = new StateReader(target, "target");
     from.findHidden(choice);
-    GroupSide staying = GroupSide.read(from, originals.keySet());
+    GroupSide staying = new GroupSide(all.groups().inTopics(originals::containsKey), all.active());
     groups =
         staying.groups().map((group, commit) -> wanted.containsKey(commit.id()) ? commit : null);
     differences.addAll(GroupCheck.run(staying, GroupSide.read(to, copies.keySet()), ends));
@@ -192,6 +242,7 @@ final class MirrorSurvey {
 
   /** Returns the sources of the copies, with the configs that the copies should have. */
   private Map<String, TopicSpec> originals(ClusterTopics found) {
+    incomplete.addAll(found.failures().keySet());
     found.failures().forEach((name, failure) -> differences.add(Kind.TOPIC.of(name, failure)));
     Stream.concat(
             copies.keySet().stream(), choice.named().stream().filter(choice.filter(name -> false)))
@@ -213,10 +264,11 @@ final class MirrorSurvey {
                 CopiedConfig.expected(
                     name, original, overrides, copy.replicas(), differences::add));
           } else if (original != null) {
+            incomplete.add(name);
             differences.add(
                 Kind.TOPIC.of(
                     name,
-                    "Topic %s is a copy of %s, but the source has %s."
+                    "Topic %s is a copy of %s, but the source has %s. Delete the target's topic to copy it again."
                         .formatted(name, copy.copyOf(), original.origin())));
           }
         });
@@ -239,6 +291,13 @@ final class MirrorSurvey {
                     || end.getValue() == 0
                     || end.getValue() > requireNonNull(ranges.get(end.getKey())).to());
     Set<PartitionId> diverged = diverged(last);
+    TopicSpec.partitionsOf(originals).stream()
+        .filter(
+            id ->
+                !ranges.containsKey(id)
+                    || diverged.contains(id)
+                    || requireNonNull(logs.get(id)).to() != requireNonNull(ranges.get(id)).to())
+        .forEach(id -> incomplete.add(id.topic()));
     Map<PartitionId, OffsetRange> wanted = new HashMap<>();
     ranges.forEach(
         (id, range) -> {
@@ -335,6 +394,7 @@ final class MirrorSurvey {
       lacking.remove(schemas.topic());
     }
     lacking.forEach(name -> differences.add(uncopied(name)));
+    incomplete.addAll(lacking);
   }
 
   private Difference uncopied(String name) {

@@ -3,6 +3,7 @@ package io.castellan.server.copy.mirror;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyRate;
+import io.castellan.server.copy.PositionChoice;
 import io.castellan.server.copy.TargetOptions;
 import io.castellan.server.copy.TopicChoice;
 import java.io.IOException;
@@ -46,6 +47,8 @@ public final class MirrorTool implements CopyContext.Action {
       arity = "0",
       description = "Go on if the source deletes records before they are copied")
   boolean skipsGaps;
+
+  @Mixin PositionChoice positions = new PositionChoice();
 
   @Option(
       names = "--interval",

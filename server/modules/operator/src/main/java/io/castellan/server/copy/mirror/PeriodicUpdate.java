@@ -17,8 +17,8 @@ final class PeriodicUpdate implements AutoCloseable {
   private static final long MAX_REST_MS = 30_000;
 
   interface Task {
-    /** Returns the failures. */
-    List<String> run() throws InterruptedException;
+    /** Returns the failures, or null if it is not done and has said why. */
+    @Nullable List<String> run() throws InterruptedException;
   }
 
   private final Task task;
@@ -78,9 +78,9 @@ final class PeriodicUpdate implements AutoCloseable {
     } catch (ClusterException e) {
       failures = List.of(e.getMessage());
     }
-    if (failures.isEmpty()) {
+    if (failures != null && failures.isEmpty()) {
       succeededAtMs = Clock.SYSTEM.wallClockMs();
-    } else if (!Thread.currentThread().isInterrupted()) {
+    } else if (failures != null && !Thread.currentThread().isInterrupted()) {
       report.notice(failures.get(0) + " Retrying.");
     }
     long endMs = Clock.SYSTEM.monotonicMs();

@@ -5,20 +5,28 @@ import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import io.castellan.server.copy.Acceptance;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.GroupOffsetCopier;
+import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.TargetOptions;
 import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.TopicMarks;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
+import io.castellan.server.copy.mirror.PositionTopics.Role;
+import io.castellan.server.copy.state.GroupSnapshot;
 import io.castellan.server.copy.state.StateWriter;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,6 +39,9 @@ final class Promotion {
 
   /** For how long the source must have stood still. */
   private static final long QUIET_MS = 1_000;
+
+  /** How long the topics that are not promoted may take to reach the source's ends. */
+  private static final long OTHERS_PATIENCE_MS = 2_000;
 
   private static final Map<Kind, String> ADVICE =
       Map.of(
@@ -55,6 +66,12 @@ final class Promotion {
         description =
             "Expect this value, which the mirror was given, instead of the source's. May be repeated")
     Map<String, String> overrides = new TreeMap<>();
+
+    @Option(
+        names = "--verbose",
+        arity = "0",
+        description = "List each partition, instead of a summary by topic")
+    boolean isVerbose;
   }
 
   @Command(
@@ -110,15 +127,22 @@ final class Promotion {
   private final CopyReport report;
   private final ClusterClient source;
   private final ClusterClient target;
+  private final ClusterClient fenced;
+  private final SurveySummary summary;
 
   private Promotion(SurveyOptions options, CopyContext context) throws IOException {
     this.options = options;
     acceptance = options.acceptance;
     acceptance.validate();
+    if (options.isVerbose) {
+      acceptance.listAll();
+    }
     TargetOptions.validate(options.overrides);
     report = context.report();
     source = options.clusters.source(context);
     target = options.clusters.target(context);
+    fenced = options.clusters.fencedTarget(context);
+    summary = new SurveySummary(options.isVerbose);
     MirrorClusters.idOf(target, "--to");
     if (look().copies.isEmpty()) {
       Set<String> named = options.topics.named();
@@ -143,6 +167,13 @@ final class Promotion {
     survey.differences.addAll(survey.compareCopiedState());
     survey.differences.addAll(compareKeys(survey));
     boolean caughtUp = settle(survey);
+    Set<String> held = writersOf(survey, missingOutput(survey, false));
+    if (!held.isEmpty()) {
+      report.line(
+          "These groups wait for records of %s, which they may have written: %s."
+              .formatted(summary.names(missingOutput(survey, false)), summary.names(held)));
+    }
+    printRisks(survey);
     report.line(
         "%s: %s, %s."
             .formatted(
@@ -168,6 +199,7 @@ final class Promotion {
       survey.readQuotas();
     }
     if (isReady(survey)) {
+      holdGroups(survey);
       copyState(survey, addsQuotas);
     } else if (!addsQuotas) {
       survey.compareCopiedState().stream()
@@ -179,9 +211,117 @@ final class Promotion {
           "Nothing was promoted. Stop the source's clients and let the mirror catch up, or accept the differences: by name, or all with --force.");
       return false;
     }
+    printRisks(survey);
+    printLaggingOthers(survey);
     TopicMarks.release(target, survey.copies.keySet());
+    // The mirror is fenced from here on, but an older commit of its may have landed just before.
+    catchUpGroups(survey);
     report.line("Promoted " + count(survey.copies.size(), "topic") + ".");
     return true;
+  }
+
+  /** Moves no group back, because the applications may have started. */
+  private void catchUpGroups(MirrorSurvey survey) throws InterruptedException {
+    var offsets = new GroupOffsetCopier(target, report);
+    CopyContext.retry(
+            0,
+            () ->
+                offsets.write(survey.groups.commits(), survey.ends, false).stream()
+                    .map(ClusterException::getMessage)
+                    .toList())
+        .forEach(report::notice);
+  }
+
+  /** Returns the incomplete topics that {@code --accept} gives up, or the others. */
+  private Set<String> missingOutput(MirrorSurvey survey, boolean isGivenUp) {
+    Set<String> topics = new TreeSet<>(survey.incomplete);
+    topics.removeIf(
+        name ->
+            isGivenUp
+                != Stream.of(Kind.RECORDS, Kind.TOPIC)
+                    .anyMatch(kind -> acceptance.isNamed(kind.of(name, ""))));
+    return topics;
+  }
+
+  /**
+   * Returns the groups that may have written to these topics. One that reads just one topic has not
+   * written to that.
+   */
+  private static Set<String> writersOf(MirrorSurvey survey, Set<String> topics) {
+    Set<String> groups = new TreeSet<>();
+    survey
+        .groups
+        .offsets()
+        .forEach(
+            (group, commits) -> {
+              Set<String> inputs = commits.stream().map(Commit::topic).collect(Collectors.toSet());
+              if (!topics.isEmpty() && !(inputs.size() == 1 && inputs.equals(topics))) {
+                groups.add(group);
+              }
+            });
+    return groups;
+  }
+
+  /** Leaves the groups whose output may be missing where the mirror has brought them. */
+  private void holdGroups(MirrorSurvey survey) throws InterruptedException {
+    Set<String> topics = missingOutput(survey, false);
+    Set<String> writers = writersOf(survey, topics);
+    if (writers.isEmpty()) {
+      return;
+    }
+    GroupSnapshot all = survey.groups;
+    GroupSnapshot held =
+        CopyContext.retryUntil(
+            COMMIT_PATIENCE_MS,
+            () ->
+                HeldGroups.of(
+                    all.map((group, commit) -> writers.contains(group) ? commit : null),
+                    survey.copies.keySet(),
+                    target),
+            any -> true);
+    survey.groups =
+        all.map((group, commit) -> writers.contains(group) ? null : commit).plusOffsets(held);
+    var before = all.offsets();
+    var after = held.offsets();
+    writers.removeIf(group -> Objects.equals(before.get(group), after.get(group)));
+    if (!writers.isEmpty()) {
+      report.line(
+          "These groups stay behind the source and repeat work, because they may have written records that the target lacks in %s: %s."
+              .formatted(summary.names(topics), summary.names(writers)));
+    }
+  }
+
+  /** Names what can be ahead of its output, or cannot be read with the copy alone. */
+  private void printRisks(MirrorSurvey survey) {
+    printAhead(survey, missingOutput(survey, true));
+    List<String> changelogs =
+        survey.copies.keySet().stream()
+            .filter(name -> Role.of(name, TopicChoice::suggestsPositions) == Role.CHANGELOG)
+            .toList();
+    if (changelogs.size() > 1
+        && (!survey.hasSource || changelogs.stream().anyMatch(survey.incomplete::contains))) {
+      report.line(
+          "These changelogs are copied side by side, so one may be ahead of another: "
+              + summary.names(changelogs)
+              + ".");
+    }
+    options.clusters.schemas(source, target).printEncrypted(survey.hasSource, report);
+  }
+
+  /** Other applications keep writing, so only a topic that does not catch up is named. */
+  private void printLaggingOthers(MirrorSurvey survey) throws InterruptedException {
+    if (!survey.groups.offsets().isEmpty()) {
+      printAhead(survey, survey.laggingOthers(OTHERS_PATIENCE_MS));
+    }
+  }
+
+  private void printAhead(MirrorSurvey survey, Set<String> topics) {
+    Set<String> writers = writersOf(survey, topics);
+    if (!writers.isEmpty()) {
+      report.line(
+          "The target lacks records of %s. If these groups wrote them, they do not write them again: %s."
+              .formatted(summary.names(topics), summary.names(writers)));
+    }
   }
 
   /** Reads whole topics, and so only if nothing else is missing. */
@@ -192,7 +332,7 @@ final class Promotion {
   }
 
   private void copyState(MirrorSurvey survey, boolean addsQuotas) throws InterruptedException {
-    StateWriter writer = new StateWriter(target, report, COMMIT_PATIENCE_MS);
+    StateWriter writer = new StateWriter(fenced, report, COMMIT_PATIENCE_MS);
     if (survey.compareCopiedState().stream().anyMatch(each -> each.is(Kind.GROUP))) {
       // A mirror that is behind may have an older commit in flight. It sends no further one once it
       // sees these.
@@ -215,7 +355,7 @@ final class Promotion {
               + String.join(", ", survey.missingUsers)
               + ".");
     }
-    boolean accepted = acceptance.settle(survey.differences, report);
+    boolean accepted = acceptance.settle(summary.fold(survey.differences, survey::topicOf), report);
     List<Difference> open = acceptance.unaccepted(survey.differences);
     new TreeMap<>(ADVICE)
         .forEach(

@@ -32,6 +32,8 @@ final class AmqpRestore {
   private final DefinitionsApi api;
   private final CopyReport report;
   private final AmqpExport definitions;
+  private final RetainedPages retained;
+  private final boolean isWhole;
 
   /** Changes nothing. */
   AmqpRestore(DefinitionsApi api, BackupStore store, RestorePlan plan, CopyReport report)
@@ -40,6 +42,8 @@ final class AmqpRestore {
     this.report = report;
     BackupExtras.AmqpPart part = requireNonNull(plan.point.state().extras().amqp());
     streamTopics = part.streamTopics();
+    retained = new RetainedPages(part, api, store, report);
+    isWhole = plan.isWhole;
     definitions = AmqpExport.parse(store.read(part.definitions()));
     Map<PartitionId, Long> ends = plan.ends(plan.topics);
     for (FedQueue queue : definitions.feeds()) {
@@ -90,6 +94,7 @@ final class AmqpRestore {
     definitions
         .feeds()
         .forEach(queue -> report.line(queue + ": " + queue.topic() + " at " + queue.offsets()));
+    retained.preview(isWhole);
   }
 
   void createStreams() throws IOException {
@@ -116,8 +121,10 @@ final class AmqpRestore {
                 "is behind its position in the backup, and repeats finished records. Delete it, and repeat the restore."));
       }
     }
+    found.addAll(retained.restore(isWhole));
     api.load(definitions);
-    report.line("Restored AMQP's definitions.");
+    report.line(
+        "Restored AMQP's definitions. A backup has no messages of classic and quorum queues, and no MQTT sessions.");
     return found;
   }
 

@@ -64,14 +64,26 @@ public final class BackupReader implements BatchSource {
    *
    * @param untilMs each partition ends before its first record that is later, and starts where the
    *     last backup before that time does
+   * @param cutsAtBest whether it rather ends where the fewest records are on the wrong side
    */
   public BackupReader(
-      BackupStore store, String key, BackupManifest backup, Map<String, String> names, long untilMs)
+      BackupStore store,
+      String key,
+      BackupManifest backup,
+      Map<String, String> names,
+      long untilMs,
+      boolean cutsAtBest)
       throws IOException {
     this.store = store;
     this.key = key;
     this.names = names;
-    selection = new RecordSelection(store, backup, names.keySet(), untilMs);
+    selection =
+        new RecordSelection(
+            store,
+            backup,
+            names.keySet(),
+            untilMs,
+            cutsAtBest ? TimeCut.Rule.BEST : TimeCut.Rule.FIRST);
     selection.parts().forEach((id, part) -> parts.put(inTarget(id), part));
     indexes = selection.indexes();
     requireBackup();

@@ -46,12 +46,14 @@ public final class RecordSelection {
     private final boolean isCompacted;
     private final long[] firstHoles = {Long.MAX_VALUE, Long.MAX_VALUE};
     private final List<ExtentScan.Loss> losses = new ArrayList<>();
+    private final TimeCut timeCut;
     private long cut = Long.MAX_VALUE;
     private long oldestTimestamp = -1;
     private long newestTimestamp = -1;
     private long size;
 
-    private Part(StoredLog last, @Nullable StoredLog earlier, boolean isCompacted) {
+    private Part(StoredLog last, @Nullable StoredLog earlier, boolean isCompacted, long untilMs) {
+      timeCut = new TimeCut(untilMs);
       this.last = last;
       this.isCompacted = isCompacted;
       pieces.add(earlier == null ? last : earlier);
@@ -68,6 +70,10 @@ public final class RecordSelection {
     /** Returns whether the backup has further records, which are too late. */
     boolean isCut() {
       return cut < Long.MAX_VALUE;
+    }
+
+    TimeCut timeCut() {
+      return timeCut;
     }
 
     /** Returns the time from which retention counts for its oldest batch, or -1. */
@@ -130,6 +136,7 @@ public final class RecordSelection {
 
   private final BackupStore store;
   private final long untilMs;
+  private final TimeCut.Rule rule;
   private final Set<String> trusted;
   private final Map<PartitionId, Part> parts = new TreeMap<>();
   private final Set<String> indexes = new LinkedHashSet<>();
@@ -137,10 +144,12 @@ public final class RecordSelection {
   private final List<Difference> inherited = new ArrayList<>();
   private final String advice;
 
-  RecordSelection(BackupStore store, BackupManifest backup, Set<String> topics, long untilMs)
+  RecordSelection(
+      BackupStore store, BackupManifest backup, Set<String> topics, long untilMs, TimeCut.Rule rule)
       throws IOException {
     this.store = store;
     this.untilMs = untilMs;
+    this.rule = rule;
     trusted = store.trustedData();
     BackupManifest before = before(backup);
     advice =
@@ -160,24 +169,23 @@ public final class RecordSelection {
         (earlier == null ? alone : continued)
             .put(
                 new PartitionId(name, index),
-                new Part(topic.log(index), earlier, topic.spec().compacts()));
+                new Part(topic.log(index), earlier, topic.spec().compacts(), untilMs));
       }
     }
     parts.putAll(continued);
     parts.putAll(alone);
     if (before != null) {
-      scan(before, continued, 0);
-      scan(backup, continued, 1);
+      select(List.of(before, backup), continued);
     }
     // A new base may do where the two together do not.
     continued.forEach(
         (id, part) -> {
           boolean isHealed = !part.losses.isEmpty() && part.last.start() <= part.range().from();
           if (isHealed || (!part.isExact() && part.range().to() >= part.last.base().exactFrom())) {
-            alone.put(id, new Part(part.last, null, part.isCompacted));
+            alone.put(id, new Part(part.last, null, part.isCompacted, untilMs));
           }
         });
-    scan(backup, alone, 0);
+    select(List.of(backup), alone);
     alone.forEach(
         (id, part) -> {
           if (part.isExact() && part.losses.isEmpty()) {
@@ -197,16 +205,37 @@ public final class RecordSelection {
     return null;
   }
 
-  private void scan(BackupManifest manifest, Map<PartitionId, Part> some, int piece)
+  /** Takes the backup of each of the parts' pieces. */
+  private void select(List<BackupManifest> backups, Map<PartitionId, Part> some)
       throws IOException {
+    for (int piece = 0; piece < backups.size() && untilMs < Long.MAX_VALUE; piece++) {
+      BackupManifest backup = backups.get(piece);
+      var unused =
+          new ExtentScan(
+              store, trusted, backup.indexes(), logsOf(some, piece), new CutFinder(some, backup));
+    }
+    some.values().forEach(part -> part.cut = part.timeCut.end(rule));
+    for (int piece = 0; piece < backups.size(); piece++) {
+      sum(backups.get(piece), some, piece);
+    }
+  }
+
+  private static Map<PartitionId, StoredLog> logsOf(Map<PartitionId, Part> some, int piece) {
     Map<PartitionId, StoredLog> logs = new HashMap<>();
     some.forEach(
         (id, part) -> {
-          if (piece < part.pieces.size() && !part.isCut()) {
+          if (piece < part.pieces.size() && (piece == 0 || part.pieces.get(0).end() <= part.cut)) {
             logs.put(id, part.pieces.get(piece));
           }
         });
-    var scan = new ExtentScan(store, trusted, manifest.indexes(), logs, new Cutter(some, piece));
+    return logs;
+  }
+
+  private void sum(BackupManifest manifest, Map<PartitionId, Part> some, int piece)
+      throws IOException {
+    var scan =
+        new ExtentScan(
+            store, trusted, manifest.indexes(), logsOf(some, piece), new Summer(some, piece));
     indexes.addAll(scan.neededIndexes());
     damagedObjects.addAll(scan.damagedObjects());
     for (ExtentScan.Loss loss : scan.losses()) {
@@ -217,16 +246,25 @@ public final class RecordSelection {
     }
   }
 
-  /** Finds each partition's first record that is too late, and sums up what is before it. */
-  private final class Cutter implements ExtentScan.Visitor {
-    private final Map<PartitionId, Part> some;
-    private final int piece;
-
-    Cutter(Map<PartitionId, Part> some, int piece) {
-      this.some = some;
-      this.piece = piece;
+  private record CutFinder(Map<PartitionId, Part> some, BackupManifest backup)
+      implements ExtentScan.Visitor {
+    @Override
+    public boolean needsBatches(Extent extent) {
+      return requireNonNull(some.get(extent.id())).timeCut.needsBatches(extent);
     }
 
+    @Override
+    public void visit(Extent extent, OffsetRange range, @Nullable ByteBuf batches)
+        throws InvalidRecordException {
+      // A topic that it carries may come from a backup that began later.
+      StoredTopic topic = requireNonNull(backup.topics().get(extent.topic()));
+      long readByMs = topic.timeMs() <= backup.timeMs() ? backup.endMs() : 0;
+      requireNonNull(some.get(extent.id())).timeCut.onExtent(extent, range, batches, readByMs);
+    }
+  }
+
+  /** Sums up what each partition has before its cut. */
+  private record Summer(Map<PartitionId, Part> some, int piece) implements ExtentScan.Visitor {
     @Override
     public boolean needsBatches(Extent extent) {
       Part part = requireNonNull(some.get(extent.id()));
@@ -235,28 +273,30 @@ public final class RecordSelection {
               || (extent.minTimestamp() < 0
                   && extent.maxTimestamp() >= 0
                   && part.oldestTimestamp < 0);
-      return !part.isCut() && (hidesOldest || extent.maxTimestamp() > untilMs);
+      return extent.from() < part.cut && (hidesOldest || extent.to() > part.cut);
     }
 
     @Override
     public void visit(Extent extent, OffsetRange range, @Nullable ByteBuf batches)
         throws InvalidRecordException {
       Part part = requireNonNull(some.get(extent.id()));
-      if (part.isCut()) {
+      if (range.from() > part.cut) {
         return;
       }
       if (extent.firstHole() >= 0) {
         part.firstHoles[piece] =
             Math.min(part.firstHoles[piece], Math.max(range.from(), extent.firstHole()));
       }
-      Chunk kept = null;
-      if (batches != null) {
-        long later = ChunkBuilder.firstAfter(batches, range.from(), untilMs);
-        part.cut = later >= 0 && later < range.to() ? later : part.cut;
-        kept =
-            ChunkBuilder.build(
-                batches, List.of(), new OffsetRange(range.from(), Math.min(range.to(), part.cut)));
+      if (range.from() == part.cut) {
+        return;
       }
+      Chunk kept =
+          batches == null
+              ? null
+              : ChunkBuilder.build(
+                  batches,
+                  List.of(),
+                  new OffsetRange(range.from(), Math.min(range.to(), part.cut)));
       part.oldestTimestamp =
           ChunkBuilder.older(
               part.oldestTimestamp, kept == null ? extent.minTimestamp() : kept.minTimestamp());

@@ -1,15 +1,16 @@
 package io.castellan.server.copy.restore;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static io.castellan.server.text.NumberAndTimeFormatter.duration;
 import static io.castellan.server.text.NumberAndTimeFormatter.time;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.TopicPhrases;
 import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
@@ -19,6 +20,7 @@ import io.castellan.server.copy.core.RetentionForecast.LogContent;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.copy.state.ClusterState.StoredLogin;
 import io.castellan.server.copy.state.GroupSnapshot;
+import io.castellan.server.copy.store.BackupKeys;
 import io.castellan.server.copy.store.BackupManifest;
 import io.castellan.server.copy.store.BackupManifest.StoredTopic;
 import io.castellan.server.copy.store.BackupStore;
@@ -27,7 +29,6 @@ import io.castellan.server.kafkaclient.admin.QuotaCalls.EntityQuota;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,12 +37,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** What a restore is asked to bring back, under the names in the target. It needs no cluster. */
 final class RestorePlan {
-  /** Starts the marks, so that a restore and a mirror do not take each other's topics. */
-  static final String ORIGIN = "backup/";
-
   final RestorePoint point;
   final BackupReader reader;
 
@@ -62,25 +61,49 @@ final class RestorePlan {
   private final Map<String, String> overrides;
   private GroupSnapshot groups;
 
-  /** Takes {@code --as} and {@code --topic-config}. */
+  /** Takes {@code --as}, {@code --topic-config} and {@code --cut}. */
   RestorePlan(
       BackupStore store,
       RestorePoint point,
       TopicChoice choice,
       String as,
-      Map<String, String> overrides)
+      Map<String, String> overrides,
+      TimeCut.@Nullable Rule rule,
+      Predicate<Difference> accepts)
       throws IOException {
     this.point = point;
     this.overrides = overrides;
     isWhole = choice.isEverything() && as.equals("*");
     names = names(point.records(), choice, as);
+    leaveOutDeleted(choice.named());
     reader =
-        new BackupReader(store, point.key(), point.records(), Map.copyOf(names), point.untilMs());
+        new BackupReader(
+            store,
+            point.key(),
+            point.records(),
+            Map.copyOf(names),
+            point.untilMs(),
+            rule == TimeCut.Rule.BEST);
     Set<String> named = choice.named();
     names.forEach((name, newName) -> addTopic(name, newName, named.contains(name)));
     names.values().retainAll(topics.keySet());
     doubts.addAll(point.lost());
-    groups = groupsOf(point.state(), name -> point.earlier(name) != null);
+    checkRecreated(store, named);
+    if (isWhole) {
+      warnOfUnchosen(choice.filter(TopicChoice::isInternal));
+    }
+    if (rule == null) {
+      checkCuts();
+    }
+    GroupSnapshot stored =
+        new OlderTopics(store, point, names.keySet())
+            .groups(
+                id ->
+                    startOf(new PartitionId(requireNonNull(names.get(id.topic())), id.partition())),
+                accepts,
+                doubts::add,
+                warnings::add);
+    groups = inTarget(stored.inTopics(name -> point.earlier(name) != null));
     if (point.isBetweenBackups()) {
       addLaterReaders();
     } else if (point.state().timeMs() > point.untilMs()) {
@@ -106,6 +129,105 @@ final class RestorePlan {
     return names;
   }
 
+  /** A restore of the cluster, or of an earlier time, has only the topics that existed then. */
+  private void leaveOutDeleted(Set<String> named) throws IOException {
+    if (!isWhole && point.untilMs() == Long.MAX_VALUE) {
+      return;
+    }
+    List<String> deleted =
+        names.keySet().stream()
+            .filter(name -> !named.contains(name) && point.wasDeleted(name))
+            .toList();
+    deleted.forEach(names::remove);
+    if (deleted.isEmpty()) {
+      return;
+    }
+    String text =
+        TopicPhrases.are(deleted)
+            + " left out, having been deleted before that %s. --topic restores a deleted topic."
+                .formatted(point.untilMs() == Long.MAX_VALUE ? "backup" : "time");
+    if (names.isEmpty()) {
+      doubts.add(
+          Kind.BACKUP.of(
+              Integer.toString(point.state().number()),
+              text
+                  + " No other topic is left, so you may want an earlier --backup. castellan backup list shows them."));
+    } else {
+      warnings.add(text);
+    }
+  }
+
+  /** A consumer or a deployment may have created a topic again that was deleted by accident. */
+  private void checkRecreated(BackupStore store, Set<String> named) throws IOException {
+    Set<Integer> kept =
+        store.manifests().stream().map(BackupKeys::numberOf).collect(Collectors.toSet());
+    Map<Integer, List<String>> byBackup = new TreeMap<>();
+    for (String name : names.keySet()) {
+      StoredTopic topic = requireNonNull(point.records().topics().get(name));
+      if (kept.contains(topic.replaces())) {
+        byBackup.computeIfAbsent(topic.replaces(), any -> new ArrayList<>()).add(name);
+        boolean isEmpty = topic.logs().values().stream().allMatch(log -> log.end() == 0);
+        if (isEmpty && (named.contains(name) || names.size() == 1)) {
+          doubts.add(
+              Kind.RECORDS.of(
+                  name, "Topic " + name + " has had no record since it was created again."));
+        }
+      }
+    }
+    byBackup.forEach(
+        (number, some) ->
+            warnings.add(
+                "%s new since a deletion or a restore. --backup %d has the earlier %s."
+                    .formatted(TopicPhrases.are(some), number, some.size() == 1 ? "one" : "ones")));
+  }
+
+  /** The backup knows only some of their names. */
+  private void warnOfUnchosen(Predicate<String> chosen) {
+    BackupManifest backup = point.records();
+    List<String> unchosen =
+        backup.witnesses().stream()
+            .map(TopicSpec::nameOf)
+            .filter(chosen)
+            .filter(name -> !backup.topics().containsKey(name))
+            .toList();
+    if (!unchosen.isEmpty()) {
+      warnings.add(
+          "The backup lacks what --topic or --exclude left out of it, such as "
+              + TopicPhrases.of(unchosen)
+              + ".");
+    }
+  }
+
+  /** Names the partitions whose timestamps do not show where that time is. */
+  private void checkCuts() {
+    names.forEach(
+        (name, newName) -> {
+          long dropped = 0;
+          for (PartitionId id :
+              TopicSpec.partitionsOf(Map.of(newName, requireNonNull(topics.get(newName))))) {
+            TimeCut cut = part(id).timeCut();
+            dropped += cut.earlierBehind();
+            if (cut.doubt() != null) {
+              doubts.add(
+                  Kind.CUT.of(
+                      name,
+                      "%s %s. Is a clock wrong? --cut first ends the partition there. --cut best ends it where the fewest records are on the wrong side of that time."
+                          .formatted(new PartitionId(name, id.partition()), cut.doubt())));
+            }
+          }
+          if (dropped > 0) {
+            warnings.add(
+                "Topic %s ends without %s that came behind later ones."
+                    .formatted(name, count(dropped, "earlier record")));
+          }
+        });
+  }
+
+  private long startOf(PartitionId id) {
+    RecordSelection.Part part = reader.parts().get(id);
+    return part == null ? 0 : part.range().from();
+  }
+
   /** A record shows that its topic or partition existed at its time. */
   private void addTopic(String name, String newName, boolean isNamed) {
     StoredTopic stored = requireNonNull(point.records().topics().get(name));
@@ -115,21 +237,17 @@ final class RestorePlan {
         IntStream.range(earlier == null ? 0 : earlier.partitions(), later.partitions())
             .mapToObj(index -> part(new PartitionId(newName, index)).range())
             .anyMatch(range -> range.from() < range.to());
-    if (!isNamed && (point.wasDeleted(name) || (earlier == null && !hadGrown))) {
+    if (!isNamed && earlier == null && !hadGrown) {
       warnings.add(
-          "Topic %s is left out, because it %s. --topic %1$s restores it."
-              .formatted(
-                  name,
-                  earlier == null
-                      ? "is new and has no record from before that time"
-                      : "was deleted before that time"));
+          "Topic %s is left out, because it is new and has no record from before that time. --topic %1$s restores it."
+              .formatted(name));
       return;
     }
     TopicSpec then = requireNonNullElse(earlier, later);
     topics.put(
         newName,
         new TopicSpec(
-            ORIGIN + later.origin(),
+            TopicSpec.RESTORE_MARK + later.origin(),
             hadGrown ? later.partitions() : then.partitions(),
             then.replicas(),
             then.config()));
@@ -179,7 +297,7 @@ final class RestorePlan {
     return CopiedConfig.of(topic.config(), overrides, topic.replicas(), reportedLater -> {});
   }
 
-  private RecordSelection.Part part(PartitionId id) {
+  RecordSelection.Part part(PartitionId id) {
     return requireNonNull(reader.parts().get(id));
   }
 
@@ -208,12 +326,8 @@ final class RestorePlan {
     return isWhole ? chosen : chosen.withReadersConfigs();
   }
 
-  private GroupSnapshot groupsOf(BackupManifest backup, Predicate<String> inTopics) {
-    return backup
-        .extras()
-        .state()
-        .groups()
-        .inTopics(inTopics)
+  private GroupSnapshot inTarget(GroupSnapshot stored) {
+    return stored
         .map(
             (group, commit) -> {
               String name = names.get(commit.topic());
@@ -232,7 +346,7 @@ final class RestorePlan {
     Set<String> old = point.state().extras().state().groups().offsets().keySet();
     Map<String, Map<PartitionId, Long>> known = new HashMap<>();
     groups.offsets().forEach((group, own) -> known.put(group, GroupSnapshot.byPartition(own)));
-    GroupSnapshot later = groupsOf(point.records(), name -> true);
+    GroupSnapshot later = inTarget(point.records().extras().state().groups());
     groups =
         groups.plusOffsets(
             later.map(
@@ -346,34 +460,5 @@ final class RestorePlan {
           }
         });
     return found;
-  }
-
-  /** Prints each partition and each group's offsets. */
-  void print(CopyReport report) {
-    for (PartitionId id : TopicSpec.partitionsOf(topics)) {
-      RecordSelection.Part part = part(id);
-      OffsetRange range = part.range();
-      // Only a transaction's marker can be later than that time.
-      long newestMs = Math.min(part.newestTimestamp(), point.untilMs());
-      report.line(
-          "Partition "
-              + id
-              + ": "
-              + (range.from() == range.to()
-                  ? "no records"
-                  : "offsets %d to %d, %s"
-                      .formatted(range.from(), range.to() - 1, bytes(part.size())))
-              + (newestMs < 0 ? "" : ", up to " + time(newestMs))
-              + (part.isCut() ? ", cut before offset " + range.to() : ""));
-    }
-    groups()
-        .offsets()
-        .forEach(
-            (group, commits) ->
-                report.line(
-                    commits.stream()
-                        .sorted(Comparator.comparing(Commit::id))
-                        .map(commit -> commit.id() + " at " + commit.offset())
-                        .collect(Collectors.joining(", ", "Group " + group + ": ", ""))));
   }
 }

@@ -3,6 +3,7 @@ package io.castellan.server.copy.restore;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import io.castellan.server.copy.Acceptance;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.core.Difference.Kind;
@@ -11,6 +12,7 @@ import io.castellan.server.copy.store.BackupKeys;
 import io.castellan.server.copy.store.BackupManifest;
 import io.castellan.server.copy.store.BackupManifest.StoredTopic;
 import io.castellan.server.copy.store.BackupStore;
+import io.castellan.server.copy.store.NewestBackup;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,6 +57,9 @@ public record RestorePoint(
       if (backup == null || !backup.finished()) {
         continue;
       }
+      if (records == null && number == null) {
+        backup = NewestBackup.of(store, key, backup).manifest();
+      }
       if (backup.timeMs() > untilMs) {
         lost.clear();
       } else if (!hasLaterTopic(backup, untilMs, chosen)) {
@@ -71,7 +76,9 @@ public record RestorePoint(
         recordsKey = key;
       }
     }
-    if (records == null) {
+    if (records == null && !store.archived().isEmpty()) {
+      throw new IOException(store.archiveAdvice() + " Nothing was restored");
+    } else if (records == null) {
       throw new IOException(
           lost.isEmpty()
               ? store + " has no finished backup" + (number == null ? "" : " " + number)
@@ -118,7 +125,7 @@ public record RestorePoint(
       if (!before.extras().deletedTopics().contains(name)
           && (later == null || later.since() > before.number())) {
         throw new IOException(
-            "Topic %s was deleted or recreated around that time. Add --backup %d for the old one, or --backup %d"
+            "Topic %s was deleted or recreated around that time. Add --backup %d for the old one, --backup %d for the new one, or --exclude %1$s"
                 .formatted(name, before.number(), after.number()));
       }
     }
@@ -136,17 +143,17 @@ public record RestorePoint(
         : null;
   }
 
-  /** Returns whether a topic had been deleted by the time that was asked for. */
+  /** Returns whether a topic had been deleted by the backup or the time that was asked for. */
   boolean wasDeleted(String name) {
-    return untilMs < Long.MAX_VALUE
-        && state.timeMs() <= untilMs
+    return state.timeMs() <= untilMs
         && earlier(name) != null
         && state.extras().deletedTopics().contains(name);
   }
 
   void print(CopyReport report) {
     report.line(records.summary());
-    records.accepted().forEach(each -> report.line("  Accepted when it was taken: " + each));
+    Acceptance.lines(records.accepted())
+        .forEach(each -> report.line("  Accepted when it was taken: " + each));
     if (isBetweenBackups()) {
       report.line(
           state.title() + " is the last before that time, and gives everything but the records.");

@@ -122,8 +122,13 @@ final class RestoreRun {
 
     TopicMarks.release(client, sound(due).keySet());
     report.line(
-        "Restored %s, %s."
-            .formatted(count(sound(plan.topics).size(), "topic"), bytes(copiedBytes)));
+        "Restored %s, %s, with the offsets of %s."
+            .formatted(
+                count(sound(plan.topics).size(), "topic"),
+                bytes(copiedBytes),
+                count(
+                    plan.groups().inTopics(name -> !closed.contains(name)).offsets().size(),
+                    "group")));
     writer.acls(acls.all);
     writer.quotas(plan.quotas());
     writer.users(plan.users());
@@ -159,7 +164,7 @@ final class RestoreRun {
             (name, topic) -> {
               TopicSpec wanted = requireNonNull(plan.topics.get(name));
               if (topic.copyOf() == null
-                  && !wanted.hasOrigin(RestorePlan.ORIGIN + topic.origin())) {
+                  && !wanted.hasOrigin(TopicSpec.RESTORE_MARK + topic.origin())) {
                 candidates.put(name, wanted);
               }
             });
@@ -385,7 +390,12 @@ final class RestoreRun {
   }
 
   private boolean conclude() {
-    if (acceptance.settle(differences, report) && closed.isEmpty()) {
+    List<Difference> open = acceptance.unaccepted(differences);
+    if (!open.isEmpty() && !store.archived().isEmpty()) {
+      // Accepting them would give up what is only archived.
+      Acceptance.lines(open).forEach(report::line);
+      report.line(store.archiveAdvice());
+    } else if (acceptance.settle(differences, report) && closed.isEmpty()) {
       return true;
     }
     report.line(

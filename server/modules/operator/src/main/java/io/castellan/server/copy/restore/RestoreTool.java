@@ -18,6 +18,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Option;
     footer = CopyContext.EXIT_CODES)
 public final class RestoreTool implements CopyContext.Action {
   private static final List<Kind> TOPIC_KINDS =
-      List.of(Kind.TOPIC, Kind.RECORDS, Kind.GAP, Kind.CONFIG, Kind.RETENTION);
+      List.of(Kind.TOPIC, Kind.RECORDS, Kind.GAP, Kind.CUT, Kind.CONFIG, Kind.RETENTION);
 
   @Option(
       names = "--from",
@@ -66,10 +67,23 @@ public final class RestoreTool implements CopyContext.Action {
   @Nullable String until;
 
   @Option(
+      names = "--cut",
+      paramLabel = "first|best",
+      description =
+          "With --until and timestamps that are out of order: end a partition before its first later record, or where the fewest are on the wrong side")
+  @Nullable String cut;
+
+  @Option(
       names = "--dry-run",
       arity = "0",
-      description = "Show what would come back and where each partition ends, and change nothing")
+      description = "Show what would come back of each topic and group, and change nothing")
   boolean isDryRun;
+
+  @Option(
+      names = "--verbose",
+      arity = "0",
+      description = "With --dry-run, show each partition's range and each group's offsets")
+  boolean isVerbose;
 
   @Mixin Acceptance acceptance = new Acceptance();
   @Mixin CopyRate rate = new CopyRate();
@@ -84,13 +98,23 @@ public final class RestoreTool implements CopyContext.Action {
     rate.bytesPerSecond(); // These two refuse a wrong value.
     servers.patienceMs();
     long untilMs = untilMs();
+    TimeCut.Rule rule = rule();
+    if (isVerbose && !isDryRun) {
+      throw new ConfigException("--verbose needs --dry-run");
+    }
     BackupStore backups = store.open(from, context);
     RestorePoint point =
         RestorePoint.choose(backups, number, untilMs, topics.filter(name -> false));
     point.print(report);
-    RestorePlan plan = new RestorePlan(backups, point, topics, as, target.overrides);
-    if (isDryRun) {
-      plan.print(report); // First, because thousands of lines would bury the warnings.
+    topics.warnings(point.records().topics().keySet()).forEach(report::notice);
+    RestorePlan plan =
+        new RestorePlan(backups, point, topics, as, target.overrides, rule, acceptance::accepts);
+    // First, because thousands of lines would bury the warnings.
+    if (isVerbose) {
+      acceptance.listAll();
+      new RestoreListing(plan, report).printAll();
+    } else if (isDryRun) {
+      new RestoreListing(plan, report).printSummary();
     }
     plan.warnings.forEach(report::line);
     if (!acceptsShortfalls(plan, report)) {
@@ -100,6 +124,13 @@ public final class RestoreTool implements CopyContext.Action {
       return false;
     }
     checkServers(plan, report);
+    // What is archived is not lost, so neither an earlier backup nor a gap is the way out.
+    List<Difference> missing = new ArrayList<>(plan.losses());
+    missing.addAll(point.lost());
+    if (!backups.archived().isEmpty() && !acceptance.unaccepted(missing).isEmpty()) {
+      Acceptance.lines(acceptance.unaccepted(missing)).forEach(report::line);
+      throw new IOException(backups.archiveAdvice() + " Nothing was restored");
+    }
     return new RestoreRun(this, backups, plan, context).run();
   }
 
@@ -128,8 +159,17 @@ public final class RestoreTool implements CopyContext.Action {
       report.line("ZooKeeper's tree needs --zookeeper.");
     }
     if (plan.isWhole && servers.amqp == null && extras.amqp() != null) {
-      report.line("AMQP's definitions need --amqp.");
+      report.line(extras.amqp().summary() + " need --amqp.");
     }
+  }
+
+  private TimeCut.@Nullable Rule rule() {
+    if (cut == null) {
+      return null;
+    } else if (until == null || !List.of("first", "best").contains(cut)) {
+      throw new ConfigException("--cut takes first or best, and needs --until");
+    }
+    return TimeCut.Rule.valueOf(cut.toUpperCase(Locale.ROOT));
   }
 
   private long untilMs() {

@@ -3,6 +3,7 @@ package io.castellan.server.copy.restore;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.EncryptionNotice;
 import io.castellan.server.copy.RegistrySide;
 import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.core.Difference;
@@ -59,13 +60,14 @@ record SchemaRestore(
                                 + subject
                                 + " was recreated between the two backups, and gets the earlier one's versions.")));
       }
+      EncryptionNotice.print(wanted, client, report);
       if (isDryRun) {
         report.line(
             "Schemas: %s for %s"
                 .formatted(
                     count(wanted.versionCount(), "version"), registry.requireTarget(client)));
       } else {
-        differences.addAll(registry.write(client, wanted, false, report));
+        differences.addAll(registry.write(client, wanted, false, () -> true, report));
       }
     } catch (IOException | OperationException e) {
       differences.add(Kind.SCHEMAS.of(String.valueOf(e.getMessage())));

@@ -196,6 +196,11 @@ public final class StateWriter {
                         && !present.contains(login)
                         && !changed.contains(login.user()))
             .toList();
+    long kept = users.stream().filter(login -> changed.contains(login.user())).count();
+    if (kept > 0) {
+      report.line(
+          "Kept the target's own password in place of " + count(kept, "SCRAM credential") + ".");
+    }
     if (!missing.isEmpty() && reader.unread().isEmpty()) {
       attempt(() -> store(missing, present.size()));
     }

@@ -1,5 +1,6 @@
 package io.castellan.server.copy.store;
 
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
@@ -42,8 +43,32 @@ public record BackupExtras(
   public static final BackupExtras NONE =
       of(ClusterState.NONE, null, List.of(), List.of(), List.of());
 
-  /** AMQP's definitions with their feeds' offsets, and the topics that streams have created. */
-  public record AmqpPart(Blob definitions, List<String> streamTopics) {}
+  /**
+   * What a backup has of the queue server. Release 0.5 wrote only the first two.
+   *
+   * @param definitions with their feeds' offsets
+   * @param streamTopics those that streams have created
+   * @param retained null if the backup could not have MQTT's retained messages
+   */
+  public record AmqpPart(
+      Blob definitions, List<String> streamTopics, @Nullable List<RetainedPage> retained) {
+    public int retainedCount() {
+      return pages().mapToInt(RetainedPage::count).sum();
+    }
+
+    /** Names its contents. */
+    public String summary() {
+      return "AMQP's definitions"
+          + (retainedCount() == 0 ? "" : " and " + count(retainedCount(), "retained MQTT message"));
+    }
+
+    private Stream<RetainedPage> pages() {
+      return Stream.ofNullable(retained).flatMap(List::stream);
+    }
+  }
+
+  /** Some retained messages of a vhost, as the JSON that the management API imports. */
+  public record RetainedPage(String vhost, int count, Blob content) {}
 
   /** Stores content in the backup that is being taken. */
   public interface BlobSink {
@@ -133,8 +158,11 @@ public record BackupExtras(
 
   /** Returns the blobs that it refers to. */
   public Stream<Blob> blobs() {
-    return Stream.concat(
-        Stream.ofNullable(amqp).map(AmqpPart::definitions),
-        Stream.concat(znodes.stream(), Stream.ofNullable(schemas)));
+    return Stream.of(
+            Stream.ofNullable(amqp).map(AmqpPart::definitions),
+            Stream.ofNullable(amqp).flatMap(AmqpPart::pages).map(RetainedPage::content),
+            znodes.stream(),
+            Stream.ofNullable(schemas))
+        .flatMap(blobs -> blobs);
   }
 }

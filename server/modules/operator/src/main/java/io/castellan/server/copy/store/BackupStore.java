@@ -1,11 +1,13 @@
 package io.castellan.server.copy.store;
 
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static io.castellan.server.text.NumberAndTimeFormatter.list;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.copy.store.BackupIndex.Extent;
 import io.castellan.server.copy.store.BackupManifest.Blob;
+import io.castellan.server.objectstore.ArchivedObjectException;
 import io.castellan.server.objectstore.DataKey;
 import io.castellan.server.objectstore.MissingObjectException;
 import io.castellan.server.objectstore.ObjectStore;
@@ -28,6 +30,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -61,6 +64,9 @@ public final class BackupStore {
   private final BackupCodec codec;
   private final Map<String, OpenIndex> cache = new HashMap<>();
   private int cachedExtents;
+
+  /** The objects that could not be read because they are archived. */
+  private final Set<String> archived = new TreeSet<>();
 
   /** By id, the key of each index's highest version. */
   private @Nullable NavigableMap<String, String> indexKeys;
@@ -195,6 +201,8 @@ public final class BackupStore {
       return stored;
     } catch (MissingObjectException e) {
       throw new BackupDamageException(missing(key + copy));
+    } catch (ArchivedObjectException e) {
+      throw onArchived(key + copy);
     }
   }
 
@@ -255,6 +263,9 @@ public final class BackupStore {
   }
 
   public void delete(Collection<String> keys) throws IOException {
+    if (keys.isEmpty()) {
+      return;
+    }
     store.delete(
         keys.stream()
             .filter(BackupStore::hasCopy)
@@ -314,6 +325,8 @@ public final class BackupStore {
       return range;
     } catch (MissingObjectException e) {
       throw new BackupDamageException(missing(first.key()));
+    } catch (ArchivedObjectException e) {
+      throw onArchived(first.key());
     } catch (EOFException e) {
       throw new BackupDamageException(name(first.key()) + " is damaged: it is too short");
     } catch (IOException e) {
@@ -324,6 +337,27 @@ public final class BackupStore {
       throw new BackupDamageException(
           name(first.key()) + " is unreadable (" + e.getMessage() + ")");
     }
+  }
+
+  /** To a backup it is as good as lost. A restore should wait for it. */
+  private BackupDamageException onArchived(String key) {
+    archived.add(key);
+    return new BackupDamageException(name(key) + " is archived");
+  }
+
+  /** Returns the objects that it has tried to read, and found archived. */
+  public Set<String> archived() {
+    return archived;
+  }
+
+  public String archiveAdvice() {
+    return "The bucket has archived %s, such as %s. No data is lost. Retrieve what castellan backup verify lists, as with aws s3api restore-object, and repeat the command. Keep lifecycle rules from archiving this location."
+        .formatted(count(archived.size(), "object"), prefix + archived.iterator().next());
+  }
+
+  /** Takes the key of a manifest. */
+  public boolean keepsVersions(String key) {
+    return store.keepsVersions(prefix + key);
   }
 
   private Loaded decode(Extent extent, byte[] range, int position, @Nullable DataKey key) {
@@ -349,9 +383,21 @@ public final class BackupStore {
     }
   }
 
-  /** Returns the data objects that exist, and have never been found damaged. */
+  /** Returns the data objects, each with whether it is in an archive class. */
+  public Map<String, Boolean> listData() throws IOException {
+    Map<String, Boolean> objects = new TreeMap<>();
+    store
+        .listArchived(prefix + BackupKeys.DATA)
+        .forEach((key, isArchived) -> objects.put(key.substring(prefix.length()), isArchived));
+    objects.keySet().removeIf(key -> !BackupKeys.isOwn(key));
+    return objects;
+  }
+
+  /** Returns the data objects that exist, are not archived, and have never been found damaged. */
   public Set<String> trustedData() throws IOException {
-    Set<String> keys = new HashSet<>(list(BackupKeys.DATA));
+    Map<String, Boolean> objects = listData();
+    objects.values().removeIf(isArchived -> isArchived);
+    Set<String> keys = new HashSet<>(objects.keySet());
     list(BackupKeys.DAMAGE)
         .forEach(note -> keys.remove(note.substring(BackupKeys.DAMAGE.length())));
     return keys;

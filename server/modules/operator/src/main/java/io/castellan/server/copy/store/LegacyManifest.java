@@ -44,7 +44,9 @@ public record LegacyManifest(
               (index, log) ->
                   logs.put(index, new StoredLog(log.start, log.end, log.fingerprint, base)));
           stored.put(
-              name, new StoredTopic(topic.spec, topic.since, timeMs, false, logs, List.of()));
+              name,
+              new StoredTopic(
+                  topic.spec, topic.since, timeMs, false, logs, List.of(), 0, 0, false));
         });
     return new BackupManifest(
         FORMAT,
@@ -58,6 +60,9 @@ public record LegacyManifest(
         problems.stream().map(text -> Kind.BACKUP.of(Integer.toString(number), text)).toList(),
         List.of(),
         Set.of(),
+        Set.of(),
+        0,
+        List.of(),
         Set.of());
   }
 

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.OffsetRange;
+import io.castellan.server.copy.restore.PlannedRestore;
 import io.castellan.server.copy.restore.RestorePoint;
 import io.castellan.server.copy.store.BackupKeys;
 import io.castellan.server.copy.store.BackupManifest;
@@ -21,10 +22,13 @@ import io.netty.buffer.ByteBufUtil;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -70,7 +74,7 @@ class BackupPruneTest {
                 topic.fetch(new OffsetRange(topic.end() - (topic == brief ? 5 : 2), topic.end()));
             byte[] batches = ByteBufUtil.getBytes(chunk.batches());
             topics.add(
-                "'%s':{'spec':{'origin':'c/%d','partitions':1,'replicas':1,'config':{}},'later':1,'since':1,'logs':{'0':{'start':%d,'end':%d,'fingerprint':-1}}}"
+                "'%s':{'spec':{'origin':'c/%1$s/%d','partitions':1,'replicas':1,'config':{}},'later':1,'since':1,'logs':{'0':{'start':%d,'end':%d,'fingerprint':-1}}}"
                     .formatted(name, topic.id, topic.start, topic.end()));
             extents.add(
                 "{'topic':'%s','partition':0,'from':%d,'to':%d,'maxTimestamp':%d,'blob':{'key':'%s','position':%d,'length':%d,'crc':%d}}"
@@ -314,6 +318,79 @@ class BackupPruneTest {
           throw e;
         }
       }
+    }
+  }
+
+  @Test
+  void dryRunPrintsWhatTheRealRunThenDoes() throws Exception {
+    legacyNights();
+    nights(3);
+    Map<String, byte[]> before = Map.copyOf(rig.memory.objects);
+    reset(before);
+    rig.prune(1, 0, true);
+    assertEquals(before, rig.memory.objects);
+    String plan = rig.output.toString(UTF_8);
+    reset(before);
+    rig.prune(1, 0);
+    assertEquals(
+        plan.replace("would be", "is")
+            .replace("Would remove", "Removed")
+            .replace("repack", "repacked"),
+        rig.output.toString(UTF_8));
+    long deleted =
+        before.keySet().stream()
+            .filter(key -> key.startsWith("data/") && !rig.memory.objects.containsKey(key))
+            .count();
+    assertTrue(plan.contains("5 backups and " + deleted + " data objects"), plan);
+    assertFalse(plan.contains("frees no space"));
+  }
+
+  @Test
+  void bucketsThatArchiveOrKeepVersionsAreNotMistaken() throws Exception {
+    nights(3);
+    rig.memory.archived.addAll(rig.memory.below("manifests/000000001").keySet());
+    assertThrows(IOException.class, () -> rig.prune(0, 30));
+    rig.memory.archived.clear();
+    rig.memory.archived.addAll(rig.memory.below("data/000000001/000000001-").keySet());
+    rig.memory.keepsVersions = true;
+    expectKept(1, 0, 3);
+    assertTrue(rig.output.toString(UTF_8).contains("frees no space"));
+    rig.memory.archived.clear();
+    expectAllWhole();
+  }
+
+  /** The slow run is killed right after its manifest, whichever of the two then sorts first. */
+  @Test
+  void killBeforeAMergeLosesNoTopic() throws Exception {
+    nights(1);
+    Set<Boolean> orders = new HashSet<>();
+    while (orders.size() < 2) {
+      passDay();
+      String prefix = BackupKeys.stem("manifests/", Collections.max(rig.numbers()) + 1);
+      List<String> quick = new ArrayList<>();
+      rig.memory.beforePut =
+          key -> {
+            if (key.startsWith(prefix)) {
+              rig.memory.beforePut = any -> {};
+              assertDoesNotThrow(() -> rig.backup("lasting"));
+              quick.add(rig.memory.below(prefix).firstKey());
+              rig.memory.beforeStep =
+                  () -> {
+                    if (rig.memory.below(prefix).size() == 4) {
+                      throw new MemoryObjects.Killed();
+                    }
+                  };
+            }
+          };
+      assertThrows(MemoryObjects.Killed.class, () -> rig.backup("brief"));
+      rig.memory.beforeStep = () -> {};
+      orders.add(rig.store().manifests().get(0).equals(quick.get(0)));
+      rig.prune(1, 0);
+      assertEquals(
+          lasting.history, rig.read(PlannedRestore.of(rig.store()).reader()).of("lasting"));
+      rig.backup("brief");
+      rig.prune(1, 0);
+      assertEquals(lasting.history, rig.restore().of("lasting"));
     }
   }
 

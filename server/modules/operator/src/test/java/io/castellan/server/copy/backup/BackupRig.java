@@ -10,11 +10,13 @@ import io.castellan.kafka.protocol.record.EntryReader;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.copy.BatchSink;
-import io.castellan.server.copy.BatchSource;
 import io.castellan.server.copy.ClusterTopics;
 import io.castellan.server.copy.Copier;
 import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.GroupOffsetCopier.Commit;
 import io.castellan.server.copy.PartitionFailures;
+import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.backup.BackupSource.Bound;
 import io.castellan.server.copy.backup.SimulatedTopic.Entry;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.CopyTail;
@@ -23,13 +25,14 @@ import io.castellan.server.copy.core.OffsetRange;
 import io.castellan.server.copy.core.SourceLog;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.copy.restore.BackupReader;
+import io.castellan.server.copy.state.ClusterState;
+import io.castellan.server.copy.state.GroupSnapshot;
 import io.castellan.server.copy.store.BackupCodec;
 import io.castellan.server.copy.store.BackupExtras;
 import io.castellan.server.copy.store.BackupKeys;
 import io.castellan.server.copy.store.BackupManifest;
 import io.castellan.server.copy.store.BackupManifest.Blob;
 import io.castellan.server.copy.store.BackupStore;
-import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lane.ManualClock;
@@ -44,6 +47,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -54,7 +58,7 @@ import java.util.stream.Collectors;
 /**
  * Runs the real backup, prune and reader on simulated topics, a store in memory and a manual clock.
  */
-final class BackupRig implements BatchSource {
+final class BackupRig implements BackupSource {
   static final long DAY_MS = 86_400_000;
 
   final MemoryObjects memory = new MemoryObjects();
@@ -65,7 +69,18 @@ final class BackupRig implements BatchSource {
   BackupWriter.Sizes sizes = new BackupWriter.Sizes(24_000, 60_000);
   BackupCodec codec = BackupCodec.PLAIN;
   Predicate<Difference> accepts = difference -> false;
+  Predicate<String> hasPositions = TopicChoice::suggestsPositions;
   Runnable afterFetch = () -> {};
+
+  /** Runs between any two of a backup's looks at the cluster that are no fetch. */
+  Runnable afterLook = () -> {};
+
+  Runnable afterPause = () -> {};
+
+  /** By group and topic, the committed offsets. */
+  final Map<String, Map<String, Long>> groups = new TreeMap<>();
+
+  private GroupSnapshot readGroups = GroupSnapshot.NONE;
 
   /** How far the commands' clock is ahead of the cluster's. */
   long skewMs;
@@ -89,8 +104,14 @@ final class BackupRig implements BatchSource {
   }
 
   SimulatedTopic create(String name, String policy) {
-    SimulatedTopic topic = new SimulatedTopic(++created, policy, clock);
+    SimulatedTopic topic = new SimulatedTopic(name, ++created, policy, clock);
     topics.put(name, topic);
+    return topic;
+  }
+
+  SimulatedTopic restoreTopic(String name, SimulatedTopic old, OffsetRange range) {
+    SimulatedTopic topic = create(name, "");
+    topic.fill(old, range.from(), range.to());
     return topic;
   }
 
@@ -116,22 +137,101 @@ final class BackupRig implements BatchSource {
     var found = new ClusterTopics("c", 1, describe(chosen), new TreeMap<>(), new TreeSet<>());
     try (var writer =
         new BackupWriter(store(), found, chosen, clock.wallClockMs() + skewMs, sizes, report())) {
-      var run =
-          new BackupRun(
-              writer,
-              found,
-              new BackupRun.Request(chosen, forgotten, accepts, false, Long.MAX_VALUE, 60_000),
-              clock,
-              report());
+      BackupManifest last = writer.parent();
+      if (last != null) {
+        var identity = new ClusterIdentity(last, forgotten);
+        if (identity.isRebuilt(listTopics(), List::of)
+            ? !identity.isRestored(listTopics(), this)
+            : identity.isEmptied(listTopics(), this)) {
+          throw new IOException(identity.difference().text());
+        }
+      }
+      var request =
+          new BackupRun.Request(
+              chosen, hasPositions, forgotten, accepts, false, Long.MAX_VALUE, 60_000, 600_000);
+      var run = new BackupRun(writer, this, request, clock, report());
       Blob znodes = writer.add(Unpooled.copiedBuffer("znodes", UTF_8));
-      run.copy(this, some -> describe(some::contains));
+      run.begin(found);
+      run.copy();
+      GroupSnapshot offsets =
+          readGroups
+              .inTopics(writer::isReading)
+              .plusOffsets(
+                  writer.earlier().state().groups().inTopics(name -> !writer.isReading(name)));
       return run.finish(
-          BackupStore.parse(
-              JsonMappers.DEFAULT.writeValueAsBytes(
-                  Map.of("groups", Map.of(), "acls", List.of(), "znodes", List.of(znodes))),
-              BackupExtras.class),
+          BackupExtras.of(
+              ClusterState.of(offsets),
+              null,
+              List.of(znodes),
+              List.copyOf(run.deletedTopics()),
+              List.of()),
           List.of());
     }
+  }
+
+  @Override
+  public Map<PartitionId, Long> offsets(
+      Collection<PartitionId> ids, Bound bound, PartitionFailures failures) {
+    Map<PartitionId, Long> offsets = new HashMap<>();
+    // Each has another leader, and the applications go on between their responses.
+    for (PartitionId id : ids.stream().sorted().toList()) {
+      SimulatedTopic topic = topics.get(id.topic());
+      if (topic == null) {
+        failures.onFailure(id, ClusterException.unavailable("There is no such topic."));
+      } else {
+        offsets.put(
+            id,
+            switch (bound) {
+              case START -> topic.start;
+              case LAST_STABLE -> topic.stable();
+              case HIGH_WATERMARK -> topic.end();
+            });
+      }
+      afterLook.run();
+    }
+    return offsets;
+  }
+
+  @Override
+  public void readState() {
+    Map<String, List<Commit>> commits = new TreeMap<>();
+    groups.forEach(
+        (group, own) ->
+            commits.put(
+                group,
+                own.entrySet().stream()
+                    .map(each -> new Commit(each.getKey(), 0, each.getValue(), ""))
+                    .toList()));
+    readGroups = new GroupSnapshot(commits, Map.of(), Map.of());
+    afterLook.run();
+  }
+
+  @Override
+  public Map<String, TopicSpec> listTopics() {
+    return describe(name -> true);
+  }
+
+  @Override
+  public ClusterTopics describe(Set<String> names) {
+    return new ClusterTopics("c", 1, describe(names::contains), new TreeMap<>(), new TreeSet<>());
+  }
+
+  @Override
+  public Set<String> deleted(Map<String, TopicSpec> known) {
+    Set<String> deleted = new TreeSet<>(known.keySet());
+    deleted.removeIf(name -> exists(name, requireNonNull(known.get(name))));
+    return deleted;
+  }
+
+  private boolean exists(String name, TopicSpec spec) {
+    return topics.containsKey(name) && topic(name).spec().hasOrigin(spec.origin());
+  }
+
+  @Override
+  public void pause() {
+    clock.advanceMs(200);
+    afterPause.run();
+    afterLook.run();
   }
 
   private SortedMap<String, TopicSpec> describe(Predicate<String> chosen) {
@@ -141,8 +241,12 @@ final class BackupRig implements BatchSource {
   }
 
   boolean prune(int last, int days) throws IOException {
-    return new BackupPruner(store(), sizes.objectBytes(), false, report())
-        .prune(new KeepPolicy(last, days * DAY_MS), clock.wallClockMs() + skewMs);
+    return prune(last, days, false);
+  }
+
+  boolean prune(int last, int days, boolean isDryRun) throws IOException {
+    return new BackupPruner(store(), sizes.objectBytes(), report())
+        .prune(new KeepPolicy(last, days * DAY_MS), clock.wallClockMs() + skewMs, isDryRun);
   }
 
   boolean verify() throws IOException {
@@ -165,7 +269,12 @@ final class BackupRig implements BatchSource {
             key,
             backup,
             backup.topics().keySet().stream().collect(Collectors.toMap(name -> name, name -> name)),
-            untilMs);
+            untilMs,
+            false);
+    return read(reader);
+  }
+
+  Restored read(BackupReader reader) throws IOException, InterruptedException {
     reader.skipLosses(loss -> true);
     var target = new Target();
     var copier =
@@ -211,7 +320,7 @@ final class BackupRig implements BatchSource {
     private static void decode(ByteBuf batches, List<Entry> into) throws InvalidRecordException {
       try (EntryReader reader = new EntryReader(1 << 20)) {
         for (Records all = new Records().wrap(batches); all.next(); ) {
-          for (reader.open(all); reader.next(); ) {
+          for (reader.open(all); !all.batch().isControl() && reader.next(); ) {
             var record = reader.record();
             ByteBuffer value = record.nioValue();
             assertTrue(into.isEmpty() || into.get(into.size() - 1).offset() < record.offset());
@@ -233,7 +342,11 @@ final class BackupRig implements BatchSource {
     Map<PartitionId, SourceLog> logs = new HashMap<>();
     copyEnds.forEach(
         (id, end) -> {
-          SimulatedTopic topic = topic(id.topic());
+          SimulatedTopic topic = topics.get(id.topic());
+          if (topic == null) {
+            failures.onFailure(id, ClusterException.unavailable("There is no such topic."));
+            return;
+          }
           long fingerprint =
               topic.present.containsKey(end - 1)
                   ? assertDoesNotThrow(
@@ -241,7 +354,7 @@ final class BackupRig implements BatchSource {
                           CopyTail.fingerprintOf(
                               topic.fetch(new OffsetRange(end - 1, end)).batches(), end - 1))
                   : CopyTail.UNKNOWN;
-          logs.put(id, new SourceLog(topic.start, topic.end(), topic.end(), fingerprint));
+          logs.put(id, new SourceLog(topic.start, topic.stable(), topic.end(), fingerprint));
         });
     return logs;
   }
@@ -252,14 +365,21 @@ final class BackupRig implements BatchSource {
     Map<PartitionId, Chunk> chunks = new HashMap<>();
     wanted.forEach(
         (id, range) -> {
-          if (disconnects) {
+          if (disconnects || !topics.containsKey(id.topic())) {
             failures.onFailure(id, ClusterException.unavailable("The connection was closed."));
           } else if (range.from() < topic(id.topic()).start) {
             failures.onFailure(id, ClusterException.unavailable("The offset is out of range."));
-          } else {
+          } else if (range.from() < topic(id.topic()).stable()) {
             chunks.put(id, topic(id.topic()).fetch(range));
           }
         });
+    // The copier would wait for them in real time.
+    assertTrue(
+        chunks.values().stream().allMatch(chunk -> chunk.from() < chunk.to()), wanted::toString);
+    if (chunks.isEmpty() && !disconnects) {
+      pause(); // The fetch waits.
+      return chunks;
+    }
     disconnects = false;
     clock.advanceMs(1_000);
     afterFetch.run();

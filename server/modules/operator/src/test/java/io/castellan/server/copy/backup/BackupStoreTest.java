@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.core.Difference;
 import io.castellan.server.copy.store.BackupCodec;
 import io.castellan.server.copy.store.BackupIndex;
@@ -105,6 +106,20 @@ class BackupStoreTest {
             .toString()
             .contains("one-0 lacks offsets 5 to 9, because " + firstData()));
     assertEquals("records:one", rig.backup("two").differences().get(0).name());
+    assertEquals(List.of(), rig.backup().differences());
+    expectWhole();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"data/000000001/000000001-", "index/"})
+  void archivedObjectsAreNoGoodBackupAndAreCopiedAgain(String prefix) throws Exception {
+    rig.backup();
+    rig.memory.archived.addAll(rig.memory.below(prefix).keySet());
+    assertFalse(
+        BackupStatusTool.read(rig.store(), new TopicChoice(), rig.clock.wallClockMs(), 60_000)
+            .ok());
+    assertFalse(rig.verify());
+    assertTrue(rig.output.toString(UTF_8).contains("No data is lost. Retrieve"));
     assertEquals(List.of(), rig.backup().differences());
     expectWhole();
   }
@@ -253,5 +268,19 @@ class BackupStoreTest {
             new GZIPInputStream(new ByteArrayInputStream(envelope.path("body").binaryValue()))
                 .readAllBytes(),
             UTF_8));
+  }
+
+  @Test
+  void verifyListsOnlySomeOfATopicsManyLosses() throws Exception {
+    SimulatedTopic topic = rig.create("trickle", "delete");
+    for (int night = 0; night < 25; night++) {
+      topic.put(0, 1);
+      rig.backup("trickle");
+    }
+    rig.store().delete(List.copyOf(rig.memory.below("data/").keySet()));
+    assertFalse(rig.verify());
+    List<String> lines = rig.output.toString(UTF_8).lines().toList();
+    assertEquals(20, lines.stream().filter(line -> line.contains("trickle-0 lacks")).count());
+    assertTrue(lines.toString().contains("Topic trickle lacks "), lines::toString);
   }
 }

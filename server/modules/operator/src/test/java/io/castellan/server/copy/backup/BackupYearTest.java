@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.copy.backup.SimulatedTopic.Entry;
@@ -12,6 +13,7 @@ import io.castellan.server.copy.core.CopiedConfig;
 import io.castellan.server.copy.core.Difference.Kind;
 import io.castellan.server.copy.core.OffsetRange;
 import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.copy.restore.PlannedRestore;
 import io.castellan.server.copy.store.BackupManifest;
 import io.castellan.server.copy.store.BackupManifest.StoredTopic;
 import io.castellan.testing.Seeds;
@@ -35,7 +37,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * A year of nightly backups and prunes. Every kept backup restores to a state of the model or says
  * what it lacks. The whole store stays within twice the records that the kept backups restore,
- * where a record that several of them have counts once.
+ * where a record that several of them have counts once. Applications work all the time, and after a
+ * restore none of their inputs lacks its output. Topics come and go, and the cluster is lost twice.
  */
 @Tag("slow")
 class BackupYearTest {
@@ -48,6 +51,7 @@ class BackupYearTest {
   private final Map<String, Map<String, Truth>> truths = new HashMap<>();
   private final Set<String> damaged = new HashSet<>();
   private final Map<String, Integer> events = new TreeMap<>();
+  private final BusyApplications applications = new BusyApplications(rig, random, 6);
   private Map<String, Truth> newest = Map.of();
 
   /** A topic's config and end when a backup began, and its start and records when that ended. */
@@ -74,6 +78,13 @@ class BackupYearTest {
             work(1);
           }
         };
+    rig.afterLook =
+        () -> {
+          if (chance(8)) {
+            applications.step();
+          }
+        };
+    rig.afterPause = () -> IntStream.range(0, 8).forEach(i -> applications.step());
     backUp();
     for (int day = 1, pause = 0; day <= 365; day++) {
       rig.output.reset();
@@ -95,11 +106,16 @@ class BackupYearTest {
             "cut",
             "cut refused",
             "damage",
+            "deleted",
+            "disaster",
             "gap",
             "prune killed",
-            "size"),
+            "recreated",
+            "size",
+            "skips nothing"),
         events.keySet());
     assertTrue(events.getOrDefault("complete", 0) > 250, events::toString);
+    assertTrue(events.getOrDefault("skips nothing", 0) > 250, events::toString);
   }
 
   private boolean chance(int oneIn) {
@@ -115,7 +131,9 @@ class BackupYearTest {
   private void work(int most) {
     rig.topics.forEach(
         (name, topic) -> {
-          int records = name.equals("ledger") && !chance(20) ? 0 : random.nextInt(most + 1);
+          boolean rests =
+              name.equals("ledger") ? !chance(20) : BusyApplications.TOPICS.contains(name);
+          int records = rests ? 0 : random.nextInt(most + 1);
           for (int i = 0; i < records; i++) {
             topic.append(random.nextInt(12), chance(7) ? 0 : random.nextLong());
           }
@@ -141,13 +159,24 @@ class BackupYearTest {
     if (chance(60)) {
       retentionDays.put("orders", 3 + random.nextInt(25));
     }
-    if (chance(60)) {
+    if (chance(30)) {
+      note("recreated", rig.topics.containsKey("scratch"));
       rig.create("scratch", "delete");
-      rig.forgotten.add("scratch");
+    } else if (chance(60)) {
+      note("deleted", rig.topics.remove("scratch") != null);
     }
+    IntStream.range(0, 20).forEach(i -> applications.step());
+    BusyApplications.TOPICS.stream()
+        .filter(name -> !name.equals(BusyApplications.REPARTITION))
+        .map(rig::topic)
+        .filter(topic -> !topic.spec().compacts())
+        .forEach(topic -> topic.deleteBefore(topic.stable() - 15));
     retentionDays.forEach(
         (name, days) -> {
-          SimulatedTopic topic = rig.topic(name);
+          SimulatedTopic topic = rig.topics.get(name);
+          if (topic == null) {
+            return;
+          }
           topic.config.put("retention.ms", Long.toString(days * DAY_MS));
           long oldestMs = rig.clock.wallClockMs() - CopiedConfig.retentionMs(topic.config);
           topic.deleteBefore(
@@ -169,8 +198,9 @@ class BackupYearTest {
         return;
       }
     }
-    if (chance(20) && rig.forgotten.isEmpty()) {
-      backUp("orders");
+    if (chance(20)) {
+      backUp("orders", "sales-1");
+      checkApplications();
     }
     BackupManifest backup = backUp();
     note("complete", backup.differences().isEmpty());
@@ -179,6 +209,11 @@ class BackupYearTest {
     backup.problems().forEach(text -> assertTrue(text.contains("it was compacted"), text));
     List<String> keys = rig.store().manifests();
     check(keys.get(0), Long.MAX_VALUE);
+    checkApplications();
+    if (day > 150 * (1 + events.getOrDefault("disaster", 0)) && backup.differences().isEmpty()) {
+      loseCluster();
+      return;
+    }
     if (chance(3)) {
       check(keys.get(0), rig.clock.wallClockMs() - random.nextLong(DAY_MS * 3 / 2));
     }
@@ -199,6 +234,46 @@ class BackupYearTest {
     }
   }
 
+  private void checkApplications() throws Exception {
+    var plan = PlannedRestore.of(rig.store());
+    BackupRig.Restored restored = rig.read(plan.reader());
+    if (plan.doubts().isEmpty() && restored.differences().isEmpty()) {
+      applications.check(plan, restored);
+      note("skips nothing", true);
+    }
+  }
+
+  /** The timer goes on for three nights, while clients create some topics again. */
+  private void loseCluster() throws Exception {
+    String good = rig.store().manifests().get(0);
+    Map<String, SimulatedTopic> lost = new TreeMap<>(rig.topics);
+    rig.topics.clear();
+    rig.groups.clear();
+    for (String name : List.of("orders", "clicks", "accounts")) {
+      rig.clock.advanceMs(DAY_MS);
+      assertThrows(IOException.class, rig::backup);
+      rig.prune(1, 0);
+      rig.create(name, "delete").put(0, 3);
+    }
+    assertEquals(good, rig.store().manifests().get(0));
+    var plan = PlannedRestore.of(rig.store());
+    BackupRig.Restored restored = rig.read(plan.reader());
+    assertEquals(lost.keySet(), plan.topics());
+    lost.forEach((name, old) -> rig.restoreTopic(name, old, restored.range(name)));
+    plan.groups()
+        .offsets()
+        .forEach(
+            (group, commits) ->
+                commits.forEach(
+                    commit ->
+                        rig.groups
+                            .computeIfAbsent(group, any -> new TreeMap<>())
+                            .put(commit.topic(), commit.offset())));
+    applications.start();
+    note("disaster", true);
+    assertEquals(List.of(), backUp().differences());
+  }
+
   private BackupManifest backUp(String... names) throws Exception {
     Map<String, Truth> begun = new HashMap<>();
     for (String name : names.length == 0 ? rig.topics.keySet() : Set.of(names)) {
@@ -212,9 +287,9 @@ class BackupYearTest {
       if (!truths.containsKey(key)) {
         begun.values().forEach(truth -> truth.present.addAll(truth.topic.present.values()));
         newest.forEach(begun::putIfAbsent);
+        begun.keySet().retainAll(rig.store().manifest(key).topics().keySet());
         newest = begun;
         truths.put(key, begun);
-        rig.forgotten.clear();
         if (names.length > 0 && !Collections.disjoint(damaged, rig.memory.objects.keySet())) {
           damaged.add(key);
         }
@@ -276,6 +351,10 @@ class BackupYearTest {
                 return;
               }
               note("cut", isCut && range.to() < truth.end && name.equals("accounts"));
+              // Its application's check says which of these records are needed.
+              if (name.equals(BusyApplications.REPARTITION)) {
+                return;
+              }
               assertTrue(range.from() <= truth.start, name);
               assertTrue(
                   range.to() >= truth.end
@@ -285,16 +364,15 @@ class BackupYearTest {
                   Set.copyOf(entries)
                       .containsAll(
                           truth.present.stream()
-                              .filter(each -> each.offset() < range.to())
+                              .filter(
+                                  each ->
+                                      each.offset() < range.to() && !truth.topic.isAborted(each))
                               .toList()),
                   name);
               if (truth.spec.compacts()) {
                 assertEquals(truth.topic.table(range), SimulatedTopic.table(entries), name);
               } else if (!name.equals("fickle") && !(isCut && name.equals("app-repartition"))) {
-                assertEquals(
-                    truth.topic.history.subList((int) range.from(), (int) range.to()),
-                    entries,
-                    name);
+                assertEquals(truth.topic.committed(range), entries, name);
               }
             });
     return restored;

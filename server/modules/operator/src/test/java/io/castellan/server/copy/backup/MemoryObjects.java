@@ -3,6 +3,7 @@ package io.castellan.server.copy.backup;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
+import io.castellan.server.objectstore.ArchivedObjectException;
 import io.castellan.server.objectstore.MissingObjectException;
 import io.castellan.server.objectstore.ObjectStore;
 import io.castellan.server.objectstore.UploadThrottle;
@@ -12,18 +13,25 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /** A store in memory, in which a test can act before each request and each deletion. */
 final class MemoryObjects implements ObjectStore {
   final NavigableMap<String, byte[]> objects = new TreeMap<>();
   long capacity = Long.MAX_VALUE;
   String unreadable = "";
+  final Set<String> archived = new HashSet<>();
+  boolean keepsVersions;
   Runnable beforeStep = () -> {};
+  Consumer<String> beforePut = key -> {};
 
   /** Ends a command without any clean-up. */
   static final class Killed extends Error {
@@ -65,6 +73,7 @@ final class MemoryObjects implements ObjectStore {
 
   @Override
   public void put(String key, byte[] content, UploadThrottle throttle) throws IOException {
+    beforePut.accept(key);
     beforeStep.run();
     if (capacity < Long.MAX_VALUE && size("") + content.length > capacity) {
       throw new IOException("No space left on device");
@@ -84,6 +93,8 @@ final class MemoryObjects implements ObjectStore {
     byte[] content = objects.get(key);
     if (content == null) {
       throw new MissingObjectException(this, key);
+    } else if (archived.contains(key)) {
+      throw new ArchivedObjectException(key);
     }
     return content;
   }
@@ -116,6 +127,18 @@ final class MemoryObjects implements ObjectStore {
   public List<String> list(String prefix) {
     beforeStep.run();
     return List.copyOf(below(prefix).keySet());
+  }
+
+  @Override
+  public SortedMap<String, Boolean> listArchived(String prefix) {
+    SortedMap<String, Boolean> keys = new TreeMap<>();
+    list(prefix).forEach(key -> keys.put(key, archived.contains(key)));
+    return keys;
+  }
+
+  @Override
+  public boolean keepsVersions(String key) {
+    return keepsVersions;
   }
 
   @Override

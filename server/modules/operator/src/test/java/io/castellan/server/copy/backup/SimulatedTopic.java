@@ -3,6 +3,7 @@ package io.castellan.server.copy.backup;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import io.castellan.kafka.protocol.message.Fetch.Response.AbortedTransaction;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.copy.core.Chunk;
 import io.castellan.server.copy.core.ChunkBuilder;
@@ -15,10 +16,14 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /** A topic of one partition with Kafka's cleaner and retention. It remembers all that it had. */
@@ -32,9 +37,10 @@ final class SimulatedTopic {
       return value == 0 ? 72 : 74 + VALUE_BYTES;
     }
 
-    void writeTo(ByteBuf out) {
-      new RecordBatchBuilder(out)
-          .baseOffset(offset)
+    /** Each aborted record has a producer of its own. */
+    void writeTo(ByteBuf out, boolean isAborted) {
+      var builder = new RecordBatchBuilder(out).baseOffset(offset);
+      (isAborted ? builder.producer(offset, (short) 0, 0, true) : builder)
           .append(
               timeMs,
               ByteBuffer.allocate(4).putInt(key).array(),
@@ -49,20 +55,70 @@ final class SimulatedTopic {
   final int id;
   long start;
   private final Map<Long, Long> deleteHorizons = new HashMap<>();
+  private final String name;
   private final Clock clock;
 
-  SimulatedTopic(int id, String policy, Clock clock) {
+  /** The offsets of the records in open transactions. */
+  private final NavigableSet<Long> open = new TreeSet<>();
+
+  private final Set<Long> aborted = new HashSet<>();
+
+  SimulatedTopic(String name, int id, String policy, Clock clock) {
+    this.name = name;
     this.id = id;
     this.clock = clock;
     config.put("cleanup.policy", policy);
   }
 
   TopicSpec spec() {
-    return new TopicSpec("c/" + id, 1, 1, Map.copyOf(config));
+    return new TopicSpec("c/" + name + "/" + id, 1, 1, Map.copyOf(config));
   }
 
   long end() {
     return history.size();
+  }
+
+  /** Takes another topic's records in a range, as a restore does. */
+  void fill(SimulatedTopic old, long from, long end) {
+    config.putAll(old.config);
+    history.addAll(old.history.subList(0, (int) end));
+    present.putAll(old.present.headMap(end));
+    old.aborted.stream().filter(offset -> offset < end).forEach(aborted::add);
+    start = from;
+    // The cleaner and the purges of the old topic may have gone on since the backup.
+    history.subList((int) from, (int) end).stream()
+        .filter(each -> !spec().compacts() || each.offset == end - 1)
+        .forEach(each -> present.put(each.offset, each));
+    present.headMap(from).clear();
+  }
+
+  long stable() {
+    return open.isEmpty() ? end() : open.first();
+  }
+
+  /** Writes in a transaction, and returns the offset. */
+  long appendOpen(int key, long value) {
+    open.add(end());
+    append(key, value);
+    return end() - 1;
+  }
+
+  void settle(long offset, boolean commits) {
+    open.remove(offset);
+    if (!commits) {
+      aborted.add(offset);
+    }
+  }
+
+  boolean isAborted(Entry entry) {
+    return aborted.contains(entry.offset);
+  }
+
+  /** Returns what a {@code read_committed} consumer sees, or has seen, in a range. */
+  List<Entry> committed(OffsetRange range) {
+    return history.subList((int) range.from(), (int) range.to()).stream()
+        .filter(each -> !aborted.contains(each.offset))
+        .toList();
   }
 
   /** Writes the keys from one up to another. */
@@ -71,7 +127,11 @@ final class SimulatedTopic {
   }
 
   void append(int key, long value) {
-    Entry entry = new Entry(end(), clock.wallClockMs(), key, value);
+    append(key, value, clock.wallClockMs());
+  }
+
+  void append(int key, long value, long timeMs) {
+    Entry entry = new Entry(end(), timeMs, key, value);
     history.add(entry);
     present.put(entry.offset, entry);
   }
@@ -83,7 +143,8 @@ final class SimulatedTopic {
 
   /** Compacts all but the last record, which is the active segment. */
   void clean() {
-    Map<Long, Entry> closed = present.headMap(end() - 1);
+    Map<Long, Entry> closed = present.headMap(stable() - 1);
+    closed.keySet().removeIf(aborted::contains);
     Map<Integer, Entry> last = new HashMap<>();
     closed.values().forEach(each -> last.put(each.key, each));
     long now = clock.monotonicMs();
@@ -99,15 +160,23 @@ final class SimulatedTopic {
 
   Chunk fetch(OffsetRange range) {
     ByteBuf out = Unpooled.buffer(RECORDS_PER_FETCH * 1100);
-    present.tailMap(range.from()).values().stream()
+    List<AbortedTransaction> aborts = new ArrayList<>();
+    present.subMap(range.from(), Math.max(range.from(), stable())).values().stream()
         .limit(RECORDS_PER_FETCH)
-        .forEach(each -> each.writeTo(out));
-    return assertDoesNotThrow(() -> ChunkBuilder.build(out, List.of(), range));
+        .forEach(
+            each -> {
+              boolean isAborted = aborted.contains(each.offset);
+              if (isAborted) {
+                aborts.add(new AbortedTransaction(each.offset, each.offset));
+              }
+              each.writeTo(out, isAborted);
+            });
+    return assertDoesNotThrow(() -> ChunkBuilder.build(out, aborts, range));
   }
 
   /** Returns each key's last value in a range of the history. */
   Map<Integer, Long> table(OffsetRange range) {
-    return table(history.subList((int) range.from(), (int) range.to()));
+    return table(committed(range));
   }
 
   static Map<Integer, Long> table(Collection<Entry> entries) {

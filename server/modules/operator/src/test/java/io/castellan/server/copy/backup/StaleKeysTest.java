@@ -41,7 +41,7 @@ class StaleKeysTest {
 
   /** Its cleaner removes tombstones at once. */
   private static SimulatedTopic topic() {
-    var topic = new SimulatedTopic(1, "compact", Clock.SYSTEM);
+    var topic = new SimulatedTopic("t", 1, "compact", Clock.SYSTEM);
     topic.config.put("delete.retention.ms", "-1");
     return topic;
   }
