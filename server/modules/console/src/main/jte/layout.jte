@@ -16,6 +16,7 @@
   @if(page.hasAmqp())<script src="${page.asset("amqp-bookmarks.js")}" data-root="${page.link("/amqp")}" data-overview="${page.link(page.isAmqpOnly() ? "/" : "/amqp")}"></script>@endif
   <script src="${page.asset("htmx.min.js")}" defer></script>
   <script src="${page.asset("console.js")}" defer></script>
+  <script src="${page.asset("times.js")}" defer></script>
 </head>
 <body>
 <a class="skip-link" href="#main">Skip to content</a>
@@ -70,6 +71,7 @@
       </form>
     @endif
     <button class="link" id="theme-toggle" type="button">Switch theme</button>
+    @if(page.isAuthenticated())<button class="link" id="zone-toggle" type="button" hidden>Use local time</button>@endif
     @if(page.isAuthenticated())<a href="${page.apiLink("/openapi.json")}">API</a>@endif
     <span class="version">${page.version()}</span>
   </div>

@@ -23,7 +23,7 @@
         <dt>Node</dt><dd>${connection.node()}</dd>
         <dt>TLS</dt><dd>${connection.tls() ? "Yes" : "No"}</dd>
         <dt>Heartbeat</dt><dd>${Long.valueOf(0).equals(connection.heartbeatSeconds()) ? "Off" : number(connection.heartbeatSeconds()) + " s"}</dd>
-        <dt>Connected</dt><dd>${time(connection.connectedAtMs())}</dd>
+        <dt>Connected</dt><dd>@template.components.time(connection.connectedAtMs())</dd>
       </dl>
     </section>
     @if(!connection.protocol().contains("MQTT"))

@@ -10,6 +10,7 @@
 !{int shown = input.count() == null ? 10 : input.count();}
 @template.amqp.queuePage(page = page, queue = queue, content = @`
   <link rel="stylesheet" href="${page.asset("messages.css")}">
+  <script src="${page.asset("json.js")}" defer></script>
   @if(!model.canPeek())
     <section class="card empty">
       <h2>These messages cannot be shown</h2>
@@ -64,7 +65,7 @@
         </div>
         @if(body.sizeBytes() > 0)
           <%-- HTML drops a line break that directly follows a pre tag, so the content is in a code tag. --%>
-          <pre tabindex="0" class="${body.format() == KeyValueDisplayFormat.HEX ? "hex-dump" : null}"><code>${body.block()}</code></pre>
+          <pre tabindex="0" class="${body.format() == KeyValueDisplayFormat.HEX ? "hex-dump" : null}"><code data-json="${body.format() == KeyValueDisplayFormat.JSON}">${body.block()}</code></pre>
         @endif
         @if(body.truncated())<p class="muted">Only the beginning is shown.</p>@endif
         <dl class="properties">

@@ -1,5 +1,5 @@
 @import io.castellan.server.console.brokers.BrokerList
-@import io.castellan.server.console.brokers.BrokerLogDirectory
+@import io.castellan.server.ops.brokers.BrokerLogDirectory
 @param BrokerList.BrokerSummary broker
 @if(!broker.live())
   <span class="badge error">Down</span>

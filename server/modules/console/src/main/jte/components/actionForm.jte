@@ -6,9 +6,10 @@
 @param String method = "POST"
 @param String cssClass = "form"
 @param boolean allowedIfReadOnly = false
+@param String target = "find .form-feedback"
 @param Content content
 @if(allowedIfReadOnly || !page.isReadOnly())
-  <form class="${cssClass}" method="post" action="${page.link(action)}" hx-post="${page.link(action)}" hx-target="find .form-feedback" hx-sync="this:drop">
+  <form class="${cssClass}" method="post" action="${page.link(action)}" hx-post="${page.link(action)}" hx-target="${target}" hx-sync="this:drop">
     <input type="hidden" name="_csrf" value="${page.csrfToken()}">
     <input type="hidden" name="_method" value="${method}">
     ${content}

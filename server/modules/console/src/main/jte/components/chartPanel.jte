@@ -12,7 +12,7 @@
 <script src="${page.asset("history.js")}" defer></script>
 <section class="stack" aria-label="${title}">
   <div class="chart-toolbar">
-    <h2>${title} <small>Times in UTC</small></h2>
+    <h2>${title} <small>Times in <span data-zone-name>UTC</span></small></h2>
     <div class="chart-ranges" role="group" aria-label="Time range">
       @for(String range : ranges)
         <button type="button" data-chart-range="${range.replace(" ", "")}" aria-pressed="false">${range}</button>

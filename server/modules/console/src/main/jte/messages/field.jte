@@ -11,7 +11,7 @@
 @param String downloadUrl
 @param String ifNull
 !{var decoding = data == null ? null : data.decoding();}
-<section class="card padded">
+<section class="card padded ${data == null ? "message-null" : ""}">
   <div class="actions message-heading">
     <h2>${label}</h2>
     @if(data != null)
@@ -43,7 +43,7 @@
     <p class="muted">Empty.</p>
   @else
     <%-- HTML drops a line break that directly follows a pre tag, so the content is in a code tag. --%>
-    <pre tabindex="0" class="${data.format() == KeyValueDisplayFormat.HEX ? "hex-dump" : null}"><code>${data.block()}</code></pre>
+    <pre tabindex="0" class="${data.format() == KeyValueDisplayFormat.HEX ? "hex-dump" : null}"><code data-json="${data.format() == KeyValueDisplayFormat.JSON}">${data.block()}</code></pre>
     @if(data.truncated())<p class="muted">Only the beginning is shown. The download has all of it.</p>@endif
   @endif
 </section>

@@ -16,6 +16,7 @@
 !{String firstUrl = UrlBuilder.withParameter(input.url(path, input.start()), "limit", input.limit());}
 @template.topics.topicPage(page = page, topic = input.topic(), content = @`
   <link rel="stylesheet" href="${page.asset("messages.css")}">
+  <script src="${page.asset("json.js")}" defer></script>
   <script src="${page.asset("messages.js")}" defer></script>
   <script src="${page.asset("messages-export.js")}" defer></script>
   @template.messages.selection(page = page, path = path, input = input, partitions = model.partitions())
@@ -62,17 +63,17 @@
     <div id="message-table" class="table-scroll" tabindex="0" hidden="${model.messages().isEmpty()}">
       <table>
         <thead>
-        <tr><th scope="col">Offset</th><th scope="col">Partition</th><th scope="col">Timestamp (UTC)</th><th scope="col">Key</th><th scope="col" class="message-value">Value</th><th scope="col">Headers</th></tr>
+        <tr><th scope="col">Offset</th><th scope="col">Partition</th><th scope="col">Timestamp (<span data-zone-name>UTC</span>)</th><th scope="col">Key</th><th scope="col" class="message-value">Value</th><th scope="col">Headers</th></tr>
         </thead>
         <tbody id="message-rows">
         @for(var message : model.messages())
           <tr>
             <th scope="row">
-              <a href="${page.link(input.formats().addTo(path + UrlBuilder.path(message.partition(), message.offset())))}" aria-label="Offset ${message.offset()} of partition ${message.partition()}">${message.offset()}</a>
+              <a class="message-link" href="${page.link(input.formats().addTo(path + UrlBuilder.path(message.partition(), message.offset())))}" aria-label="Offset ${message.offset()} of partition ${message.partition()}">${message.offset()}</a>
               @template.messages.transaction(message.transaction())
             </th>
             <td>${message.partition()}</td>
-            <td>${message.time()}</td>
+            <td>@template.components.time(epochMs = message.timestamp(), text = message.time())</td>
             @if(message.problem() != null)
               <td colspan="3" class="wrap"><span class="badge warning">Unreadable</span> ${message.problem()}</td>
             @else

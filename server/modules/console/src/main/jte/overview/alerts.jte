@@ -18,7 +18,7 @@
             <th scope="row">${alert.kind().label()}</th>
             <td class="wrap">${alert.subject().isEmpty() ? "–" : alert.subject()}</td>
             <td>@if(alert.firing())<span class="badge error">Firing</span>@else<span class="badge warning">Pending</span>@endif</td>
-            <td>${time(alert.sinceMs())}</td>
+            <td>@template.components.time(alert.sinceMs())</td>
           </tr>
         @endfor
         </tbody>

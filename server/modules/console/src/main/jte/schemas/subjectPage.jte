@@ -14,7 +14,7 @@
   <nav class="tabs" aria-label="Subject">
     @template.components.tab(page = page, href = path, label = "Schema")
     @template.components.tab(page = page, href = path + "/diff", label = "Compare versions")
-    @template.components.tab(page = page, href = path + "/check", label = "Check a change")
+    @template.components.tab(page = page, href = path + "/check", label = page.isReadOnly() ? "Check a change" : "New version")
   </nav>
   ${content}
 `)

@@ -36,7 +36,7 @@
             </th>
             <td class="numeric">${number(child.stat() == null ? null : child.stat().numChildren())}</td>
             <td class="numeric">${bytes(child.stat() == null ? null : Long.valueOf(child.stat().dataLength()))}</td>
-            <td class="muted">${time(child.stat() == null || child.stat().mtimeMs() == 0 ? null : child.stat().mtimeMs())}</td>
+            <td class="muted">@template.components.time(epochMs = child.stat() == null || child.stat().mtimeMs() == 0 ? null : child.stat().mtimeMs())</td>
           </tr>
         @endfor
         </tbody>

@@ -27,7 +27,7 @@
           @endif
         </th>
         <td><div>${row.client()}</div><small>to ${row.server()}</small></td>
-        <td><div>${time(row.establishedMs())}</div>@if(row.timeoutMs() != null)<small>session timeout ${duration(row.timeoutMs())}</small>@endif</td>
+        <td><div>@template.components.time(row.establishedMs())</div>@if(row.timeoutMs() != null)<small>session timeout ${duration(row.timeoutMs())}</small>@endif</td>
         <td class="mono">${row.lastOperation()}</td>
         <td class="numeric">${number(row.received())} / ${number(row.sent())}</td>
         <td class="numeric">${number(row.queued())}</td>

@@ -7,8 +7,8 @@
 <section class="card" aria-label="Stat">
   <div class="toolbar"><h2>Stat</h2></div>
   <dl class="properties znode-body">
-    <dt>Created</dt><dd>${time(stat.ctimeMs() == 0 ? null : stat.ctimeMs())}</dd>
-    <dt>Modified</dt><dd>${time(stat.mtimeMs() == 0 ? null : stat.mtimeMs())}</dd>
+    <dt>Created</dt><dd>@template.components.time(epochMs = stat.ctimeMs() == 0 ? null : stat.ctimeMs())</dd>
+    <dt>Modified</dt><dd>@template.components.time(epochMs = stat.mtimeMs() == 0 ? null : stat.mtimeMs())</dd>
     <dt>Data version</dt><dd>${stat.version()}</dd>
     <dt>Child version</dt><dd>${stat.cversion()}</dd>
     <dt>ACL version</dt><dd>${stat.aversion()}</dd>

@@ -107,9 +107,8 @@ class ClusterProblemsBrowserTest {
           .expect(
               "1 transaction is hanging",
               "Then abort the transaction:",
-              "kafka-transactions.sh --bootstrap-server "
-                  + bootstrapServer
-                  + " abort --topic orders --partition 0 --start-offset 0");
+              "castellan transaction abort --topic orders --partition 0 --start-offset 0 --bootstrap-server "
+                  + bootstrapServer);
 
       ProducerState open =
           admin
@@ -136,7 +135,7 @@ class ClusterProblemsBrowserTest {
     openOverview()
         .expect(
             "is unreachable at its advertised address " + closedPort,
-            "Set the broker's advertised.listeners to an address that clients can reach");
+            "set the broker's advertised.listeners to an address that clients can reach");
 
     browser.open("about:blank");
     node.close();
@@ -168,7 +167,7 @@ class ClusterProblemsBrowserTest {
       }
     }
 
-    openOverview().expect("% full", volume + " has ", "Enlarge the volume, or reassign replicas");
+    openOverview().expect("% full", volume + " has ", "Enlarge the volume. A lower");
 
     browser.click("Largest topics").expect("86").click(TOPIC);
     browser.click("Delete topic").confirm("Delete topic orders").expect("Deleted topic orders.");

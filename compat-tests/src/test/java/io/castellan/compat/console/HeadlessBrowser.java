@@ -25,6 +25,7 @@ import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.AddHasCdp;
 import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.chromium.HasCdp;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.remote.HttpCommandExecutor;
@@ -47,6 +48,7 @@ final class HeadlessBrowser implements AutoCloseable {
 
   private final TestServer chromeDriver;
   private final RemoteWebDriver driver;
+  private final HasCdp cdp;
 
   HeadlessBrowser(Path directory, Path downloads) throws IOException {
     Files.createDirectories(downloads);
@@ -90,12 +92,11 @@ final class HeadlessBrowser implements AutoCloseable {
       driver =
           new RemoteWebDriver(
               new HttpCommandExecutor(http, devTools.getAdditionalCommands(), url), options);
+      cdp = devTools.getImplementation(options, new RemoteExecuteMethod(driver));
       // The headless shell has no preferences in which to name the directory.
-      devTools
-          .getImplementation(options, new RemoteExecuteMethod(driver))
-          .executeCdpCommand(
-              "Browser.setDownloadBehavior",
-              Map.of("behavior", "allow", "downloadPath", downloads.toString()));
+      cdp.executeCdpCommand(
+          "Browser.setDownloadBehavior",
+          Map.of("behavior", "allow", "downloadPath", downloads.toString()));
     } catch (RuntimeException e) {
       chromeDriver.close();
       throw e;
@@ -123,6 +124,10 @@ final class HeadlessBrowser implements AutoCloseable {
   HeadlessBrowser open(String url) {
     driver.get(url);
     return this;
+  }
+
+  void setTimeZone(String zone) {
+    cdp.executeCdpCommand("Emulation.setTimezoneOverride", Map.of("timezoneId", zone));
   }
 
   String url() {

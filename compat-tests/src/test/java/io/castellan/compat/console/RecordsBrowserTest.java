@@ -60,6 +60,11 @@ class RecordsBrowserTest {
       "syntax = \"proto3\"; message Payment { int64 cents = 1; string currency = 2; }";
   private static final String CLICK =
       "{\"type\":\"object\",\"properties\":{\"page\":{\"type\":\"string\"}},\"required\":[\"page\"]}";
+  private static final String NESTED =
+      """
+      {"id":12345678901234567890123,"price":1.10,"note":"%s \\" {[","items":[{"sku":"A-1","gift":null},[]],"paid":true}"""
+          .formatted(MARKUP);
+  private static final long NEW_YEAR_MS = Instant.parse("2020-01-01T00:00:00.123Z").toEpochMilli();
   private static final long START_MS = System.currentTimeMillis() - 60_000;
   private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");
   private static final int KAFKA_PORT = FreePorts.free();
@@ -86,11 +91,15 @@ class RecordsBrowserTest {
     int orderId = register("orders-value", "AVRO", ORDER.formatted(MARKUP, ""));
     register("orders-value", "AVRO", ORDER.formatted(MARKUP, "").replace("\"int\"", "\"long\""));
     register("payments-value", "PROTOBUF", PAYMENT);
+    register("refunds-value", "PROTOBUF", PAYMENT);
     register("clicks-value", "JSON", CLICK);
     Map<String, Object> config = Map.of("bootstrap.servers", "127.0.0.1:" + KAFKA_PORT);
     try (Admin admin = Admin.create(config);
         var producer =
             new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+      // Retention would delete its old record.
+      var nested = new NewTopic("nested", 1, (short) 1).configs(Map.of("retention.ms", "-1"));
+      admin.createTopics(List.of(nested)).all().get();
       admin
           .createTopics(
               Stream.of("orders", "payments", "clicks", "counts", "mixed", "retries", "long")
@@ -117,6 +126,7 @@ class RecordsBrowserTest {
       producer.send(new ProducerRecord<>("mixed", order(orderId, 1, MARKUP)));
       producer.send(new ProducerRecord<>("mixed", Arrays.copyOf(order(orderId, 2, "FAILED"), 9)));
       producer.send(new ProducerRecord<>("mixed", order(777, 3, "FAILED")));
+      producer.send(new ProducerRecord<>("nested", 0, NEW_YEAR_MS, null, NESTED.getBytes(UTF_8)));
       for (int i = 0; i < 100_000; i++) {
         producer.send(new ProducerRecord<>("long", new byte[] {'x'}));
       }
@@ -262,7 +272,7 @@ class RecordsBrowserTest {
 
   @Test
   void userComparesVersionsAndLearnsWhyAChangeIsIncompatible() throws IOException {
-    open("/topics").click("Schemas").expect("3 subjects", "Protobuf", "JSON Schema");
+    open("/topics").click("Schemas").expect("4 subjects", "Protobuf", "JSON Schema");
     checkLayout("subjects");
     browser
         .click("orders-value")
@@ -276,7 +286,7 @@ class RecordsBrowserTest {
     assertEquals(
         "\"type\": \"long\"", browser.evaluate("document.querySelector('ins').textContent.trim()"));
     checkLayout("compare");
-    browser.click("Check a change").click("Check").expect("The registry would accept");
+    browser.click("New version").click("Check").expect("The registry would accept");
     browser
         .type("New schema", ORDER.formatted("", ",{\"name\":\"total\",\"type\":\"double\"}"))
         .click("Check")
@@ -285,6 +295,67 @@ class RecordsBrowserTest {
         browser.evaluate("document.querySelector('.reasons').textContent").contains("total"));
     browser.evaluate("document.querySelector('.reasons').scrollIntoView({block: 'center'})");
     checkLayout("check");
+    assertEquals(0, browser.count("#verdict button"));
+  }
+
+  @Test
+  void userRegistersTheVersionThatWasChecked() throws IOException {
+    String next = PAYMENT.replace("}", "string note = 3; }");
+    open("/schemas/subjects/refunds-value/check")
+        .type("New schema", next)
+        .click("Check")
+        .expect("Register");
+    browser.type("New schema", next + " // " + MARKUP);
+    assertEquals(0, browser.count("#verdict *"));
+    browser.click("Check").expect("Changes from version 1", "string note = 3;");
+    browser.evaluate("document.querySelector('#verdict').scrollIntoView()");
+    checkLayout("register");
+    browser.click("Register").expect("Registered version 2", "string note = 3;");
+  }
+
+  @Test
+  void messageOpensInTheListAndFolds() throws IOException {
+    String url = open("/topics/nested/messages").url();
+    browser.click("Offset 0 of partition 0").expectElement(".message-open .json");
+    assertEquals(url, browser.url());
+    String json = "document.querySelector('.json')";
+    assertEquals(
+        NESTED.replace(" ", ""), browser.evaluate(json + ".textContent").replaceAll("\\s", ""));
+    assertEquals(
+        "[12345678901234567890123, 1.10, null, true]",
+        browser.evaluate(
+            "[...document.querySelectorAll('.json-literal')].map(each => each.textContent)"));
+    assertEquals(3, browser.count(".json-fold"));
+    browser.evaluate(json + ".scrollIntoView({block: 'center'})");
+    checkLayout("open");
+    int height = Integer.parseInt(browser.evaluate(json + ".offsetHeight"));
+    browser.click("Fold items");
+    assertTrue(Integer.parseInt(browser.evaluate(json + ".offsetHeight")) < height);
+    checkLayout("folded");
+    browser.click("Hex").expect("7b 22 69 64");
+    assertEquals(url, browser.url());
+    browser.click("Offset 0 of partition 0");
+    assertEquals(0, browser.count(".message-open"));
+  }
+
+  @Test
+  void timesAreShownInTheBrowsersZoneOnRequest() throws IOException {
+    browser.setTimeZone("America/St_Johns");
+    open("/topics/nested/messages").expect("Timestamp (UTC)", "2020-01-01 00:00:00.123");
+    browser.click("Use local time");
+    try {
+      open("/topics/nested/history").expect("Times in America/St_Johns");
+      checkLayout("local-history");
+      open("/zookeeper?path=/brokers").expect("topics").expectElement("time[title*='T']");
+      checkLayout("local-znodes");
+      open("/topics/nested/messages")
+          .expect("Timestamp (America/St_Johns)", "2019-12-31 20:30:00.123");
+      browser.click("Offset 0 of partition 0").expect("2019-12-31 20:30:00.123 -03:30");
+      checkLayout("local-time");
+    } finally {
+      browser.click("Use UTC");
+    }
+    browser.expect("2020-01-01 00:00:00.123 UTC");
   }
 
   @Test

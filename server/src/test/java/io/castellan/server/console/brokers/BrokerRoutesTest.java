@@ -209,6 +209,10 @@ class BrokerRoutesTest {
     assertFalse((result + page).contains("hunter2") || page.contains("encoder-secret"));
     console.get("/brokers/configs").expect(200).expectText("log.roll.ms");
     console.api("PUT", "/brokers/configs", Map.of("key", "ssl.key.password=x")).expect(400);
+    console
+        .api("PUT", "/brokers/configs", Map.of("key", "log.rol.ms", "value", "1"))
+        .expect(404)
+        .expectText("Did you mean log.roll.ms?");
   }
 
   @Test

@@ -149,6 +149,40 @@ class DecodedRecordsTest {
   }
 
   @Test
+  void branchOfAUnionIsExportedEditedAndProduced() throws Exception {
+    create("twins", 1);
+    String twin =
+        "{\"type\":\"record\",\"name\":\"#\",\"fields\":[{\"name\":\"n\",\"type\":\"int\"}]}";
+    int id =
+        register(
+            "twins-value",
+            "AVRO",
+            "[" + twin.replace("#", "Paid") + "," + twin.replace("#", "Lost") + "]");
+    send("twins", framed(id, "020e"));
+    String json = "{\"Lost\":{\"n\":7}}";
+
+    assertTrue(
+        export("twins", "jsonl?from=oldest&decode=true")
+            .asText()
+            .contains(json.replace("\"", "\\\"")));
+    console
+        .get("/topics/twins/messages/new?partition=0&offset=0")
+        .expect(200)
+        .expectText(": 7\n  }\n}");
+    String path = "/topics/twins/messages";
+    console.api("POST", path, Map.of("valueEncoding", "schema", "value", json)).expect(200);
+    console
+        .api("POST", path, Map.of("valueEncoding", "schema", "value", "{\"n\":7}"))
+        .expect(400)
+        .expectText("fits both Paid and Lost");
+    assertEquals(List.of(json, json), values("twins"));
+    console
+        .api("POST", path, Map.of("value", "plain"))
+        .expect(200)
+        .expectText("the registry has the subject twins-value");
+  }
+
+  @Test
   void recordThatDoesNotMatchItsSchemaIsHexWithTheReason() throws Exception {
     create("broken", 1);
     send("broken", framed(avroId, "0efeffffff0f")); // A string of 2 GiB.
@@ -284,6 +318,39 @@ class DecodedRecordsTest {
             .at("/messages/0/value/decoding/schemaMissing")
             .asBoolean());
     assertEquals(0, bob.api("/schemas").at("/subjects/total").asInt());
+  }
+
+  @Test
+  void nextVersionIsRegisteredOnlyByAUserWhoMayWrite() throws Exception {
+    create("evolving", 1);
+    register("evolving-value", "AVRO", "\"int\"");
+    String subject = "/schemas/subjects/evolving-value";
+    String versions = subject + "/versions";
+    Map<String, String> next = Map.of("schema", "\"long\"", "latestVersion", "1");
+    allowRead("bob", "evolving").api("POST", versions, next).expect(403);
+    // A console's own login to the registry is not lent to users without permissions.
+    try (ConsoleServer server =
+        standalone("http://admin:admin-secret@127.0.0.1:" + REGISTRY_PORT, false)) {
+      new WebConsoleTestClient(server.address().getPort())
+          .withBasicAuth("bob", "bob-secret")
+          .api("POST", versions, next)
+          .expect(403)
+          .expectText("Alter permission");
+    }
+    console.api("POST", versions, Map.of("schema", "\"string\"")).expect(409);
+
+    // These are the requests of a browser without JavaScript.
+    console
+        .submit(subject + "/check", subject + "/check", Map.of("schema", "\"long\""))
+        .expectText("</html>")
+        .expectText(">Register</button>");
+    console.submit(subject + "/check", versions, next).expect(303);
+    assertEquals(2, console.api(subject).get("version").asInt());
+    console.api("POST", versions, next).expect(409).expectText("latest version is now 2");
+    console
+        .api("POST", versions, Map.of("schema", "\"long\""))
+        .expect(200)
+        .expectText("Nothing was registered");
   }
 
   @Test

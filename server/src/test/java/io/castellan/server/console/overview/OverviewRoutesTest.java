@@ -131,7 +131,10 @@ class OverviewRoutesTest {
 
       assertEquals("1 transaction is hanging", problem.get("summary").asText());
       assertTrue(
-          problem.get("command").asText().endsWith("hanging --partition 0 --start-offset 0"));
+          problem
+              .get("command")
+              .asText()
+              .contains("hanging --partition 0 --start-offset 0 --bootstrap-server "));
       admin
           .abortTransaction(
               new AbortTransactionSpec(new TopicPartition("hanging", 0), 777, (short) 0, 0))

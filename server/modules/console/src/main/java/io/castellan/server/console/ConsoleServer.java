@@ -173,7 +173,7 @@ public final class ConsoleServer implements AutoCloseable {
           case NO_REDUNDANCY -> 409;
           case NOT_NOW -> 503;
         };
-    respondToProbe(request, status, verdict.text());
+    respondToProbe(request, status, (verdict.text() + "\n" + verdict.caveat()).strip());
   }
 
   /**

@@ -3,6 +3,7 @@ package io.castellan.server.schemas;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A valid schema with its references resolved. Any thread may use it. */
@@ -82,11 +83,25 @@ public interface ParsedSchema {
    */
   JsonNode decode(ByteBuffer payload);
 
+  /** Like {@link #decode(ByteBuffer)}, whose style is {@link UnionStyle#NAMED}. */
+  default JsonNode decode(ByteBuffer payload, UnionStyle style) {
+    return decode(payload);
+  }
+
   /**
    * Encodes JSON, in the form that {@link #decode} returns, as what follows the schema id.
    *
    * @param messageName one of {@link #messageNames}, or null for the default
-   * @throws InvalidDataException if the JSON does not match this schema
+   * @throws InvalidDataException if the JSON does not match this schema, or is ambiguous
    */
   byte[] encode(String json, @Nullable String messageName);
+
+  /**
+   * Like {@link #encode(String, String)}, but an ambiguous value gets its first reading.
+   *
+   * @param onGuess is told of the first such value
+   */
+  default byte[] encode(String json, @Nullable String messageName, Consumer<String> onGuess) {
+    return encode(json, messageName);
+  }
 }

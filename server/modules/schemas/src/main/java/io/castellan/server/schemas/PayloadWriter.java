@@ -82,7 +82,8 @@ public final class PayloadWriter {
     if (Double.isFinite(wide) && !Float.isFinite((float) wide)) {
       throw path.expected("a number that fits in a float", value);
     }
-    return (float) wide;
+    // Rounding the digits to a double first can give the neighbouring float.
+    return value.isNumber() ? value.floatValue() : (float) wide;
   }
 
   public boolean toBoolean(JsonNode value) {
@@ -97,6 +98,9 @@ public final class PayloadWriter {
       throw path.expected("a string", value);
     }
     path.countText(value.textValue().length());
+    if (value.textValue().codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
+      throw path.error("the string has half of a surrogate pair, which UTF-8 cannot encode");
+    }
     return value.textValue().getBytes(StandardCharsets.UTF_8);
   }
 

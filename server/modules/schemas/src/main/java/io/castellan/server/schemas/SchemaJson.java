@@ -2,11 +2,13 @@ package io.castellan.server.schemas;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.core.util.DefaultIndenter;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -18,17 +20,22 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.ValueNode;
 import io.castellan.server.json.JsonFactories;
 import io.castellan.server.json.JsonMappers;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Reads users' JSON within the limits, and keeps its numbers exact. */
 public final class SchemaJson {
   /** Arithmetic on a number such as 1e999999999 would fill the heap. */
   public static final int MAX_DIGITS = 1000;
+
+  /** This instance stands for -0.0, which is a double's value but not a decimal's. */
+  private static final BigDecimal NEGATIVE_ZERO = new BigDecimal("-0.0");
 
   private static final ObjectMapper DATA = mapper(SchemaLimits.MAX_DEPTH).build();
 
@@ -47,7 +54,17 @@ public final class SchemaJson {
    * @throws InvalidDataException if it is not JSON or exceeds a limit
    */
   public static JsonNode parse(String text) {
-    return read(DATA, text, reason -> new InvalidDataException("The value " + reason));
+    return parse(text, SignedZeroParser::new);
+  }
+
+  /** Like {@link #parse(String)} for JSON to encode, in which a repeated field would be lost. */
+  public static JsonNode parseInput(String text) {
+    return parse(
+        text, in -> new SignedZeroParser(in.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION)));
+  }
+
+  private static JsonNode parse(String text, UnaryOperator<JsonParser> setUp) {
+    return read(DATA, text, setUp, reason -> new InvalidDataException("The value " + reason));
   }
 
   /** Parses a record's JSON from UTF-8, and leaves the buffer's position alone. */
@@ -61,7 +78,8 @@ public final class SchemaJson {
    * @throws InvalidSchemaException if it is not JSON or exceeds a limit
    */
   public static JsonNode parseSchema(String text) {
-    return read(SCHEMAS, text, reason -> new InvalidSchemaException("The schema " + reason));
+    return read(
+        SCHEMAS, text, in -> in, reason -> new InvalidSchemaException("The schema " + reason));
   }
 
   /** Returns a copy with the properties of every object in alphabetical order. */
@@ -100,10 +118,13 @@ public final class SchemaJson {
   }
 
   private static JsonNode read(
-      ObjectMapper mapper, String text, Function<String, RuntimeException> failure) {
-    try {
-      JsonNode node = mapper.readTree(text);
-      if (node.isMissingNode()) {
+      ObjectMapper mapper,
+      String text,
+      UnaryOperator<JsonParser> setUp,
+      Function<String, RuntimeException> failure) {
+    try (JsonParser in = setUp.apply(mapper.createParser(text))) {
+      JsonNode node = mapper.readTree(in);
+      if (node == null) {
         throw failure.apply("is empty");
       }
       return node;
@@ -120,6 +141,8 @@ public final class SchemaJson {
       throw failure.apply("is not valid JSON" + place + ": " + reason);
     } catch (NumberFormatException e) {
       throw failure.apply("has a number with more than " + MAX_DIGITS + " digits");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -138,12 +161,27 @@ public final class SchemaJson {
         .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
   }
 
+  private static final class SignedZeroParser extends JsonParserDelegate {
+    SignedZeroParser(JsonParser in) {
+      super(in);
+    }
+
+    @Override
+    public BigDecimal getDecimalValue() throws IOException {
+      BigDecimal value = super.getDecimalValue();
+      return value.signum() == 0 && getText().startsWith("-") ? NEGATIVE_ZERO : value;
+    }
+  }
+
   private static final class BoundedNumbers extends JsonNodeFactory {
     private static final long serialVersionUID = 1L;
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public ValueNode numberNode(BigDecimal value) {
-      if (Math.abs((long) value.scale()) > MAX_DIGITS) {
+      if (value == NEGATIVE_ZERO) {
+        return numberNode(-0.0);
+      } else if (Math.abs((long) value.scale()) > MAX_DIGITS) {
         throw new NumberFormatException();
       }
       return super.numberNode(value);

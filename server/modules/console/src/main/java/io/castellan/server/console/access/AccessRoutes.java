@@ -5,6 +5,7 @@ import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.ops.access.AclOperations;
 import io.castellan.server.ops.access.NewAcls;
 import io.castellan.server.ops.access.NewPassword;
+import io.castellan.server.ops.access.QuotaOperations;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
 
 /** The pages and API endpoints for ACLs, SCRAM users and quotas. */
@@ -96,11 +97,7 @@ public final class AccessRoutes {
                 "Set %s of %s to %s"
                     .formatted(
                         input.key(), input.quota().entity().describe(), input.quota().plainValue()))
-        .confirm(
-            input ->
-                input.quota().entity().hasDefault()
-                    ? "A default applies to every matching client that has no quota of its own."
-                    : null)
+        .confirm(input -> input.quota().entity().hasDefault() ? QuotaOperations.DEFAULT_RISK : null)
         .thenShow(input -> QUOTAS);
     routes
         .action(
@@ -110,7 +107,7 @@ public final class AccessRoutes {
             ClientQuotas.QuotaId.class,
             ClientQuotas::remove)
         .describedAs(input -> "Remove " + input.key() + " of " + input.entity().describe())
-        .confirm(input -> "These clients fall back to the next matching quota, or to no limit.")
+        .confirm(input -> QuotaOperations.DELETION_RISK)
         .thenShow(input -> QUOTAS);
   }
 }

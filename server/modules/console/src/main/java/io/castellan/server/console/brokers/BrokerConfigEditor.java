@@ -1,8 +1,10 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.failure.OperationException;
+import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
+import io.castellan.server.ops.brokers.BrokerConfigChange;
+import io.castellan.server.ops.brokers.BrokerConfigKeys;
 import io.castellan.server.ops.client.ConfigResource;
 import java.util.List;
 import java.util.Objects;
@@ -20,38 +22,26 @@ public record BrokerConfigEditor(List<ConfigResource.ConfigEntry> configs) {
 
   record BrokerKey(int id, String key) {
     BrokerKey {
-      key = checked(key);
+      key = BrokerConfigKeys.checked(key);
     }
   }
 
   record BrokerValue(int id, String key, @Nullable String value) {
     BrokerValue {
-      key = checked(key);
+      key = BrokerConfigKeys.checked(key);
     }
   }
 
   record DefaultKey(String key) {
     DefaultKey {
-      key = checked(key);
+      key = BrokerConfigKeys.checked(key);
     }
   }
 
   record DefaultValue(String key, @Nullable String value) {
     DefaultValue {
-      key = checked(key);
+      key = BrokerConfigKeys.checked(key);
     }
-  }
-
-  /**
-   * Validates a config key name. Key names are logged, so this rejects a {@code key=secret} pair
-   * typed into the key field by mistake.
-   */
-  private static String checked(String key) {
-    if (!key.strip().matches("[\\w.-]{1,255}")) {
-      throw OperationException.badRequest(
-          "A config key has up to 255 letters, digits, dots, underscores and hyphens.");
-    }
-    return key.strip();
   }
 
   static BrokerConfigEditor fetch(UserSession session, ConfigResource resource) {
@@ -64,29 +54,20 @@ public record BrokerConfigEditor(List<ConfigResource.ConfigEntry> configs) {
    */
   static String set(
       UserSession session, ConfigResource resource, String key, @Nullable String value) {
-    resource.alter(session.kafka(), key, Objects.requireNonNullElse(value, ""));
-    return "Changed " + key + " of " + resource + ".";
+    ConfigEdit edit = BrokerConfigKeys.edit(key, Objects.requireNonNullElse(value, ""));
+    return change(session, resource, edit, "Changed");
   }
 
   static String reset(UserSession session, ConfigResource resource, String key) {
-    resource.alter(session.kafka(), key, null);
-    return "Reset " + key + " of " + resource + ".";
+    return change(session, resource, new ConfigEdit(key, null), "Reset");
   }
 
-  /**
-   * Returns a warning if changing this config key can lose records or lock out clients, otherwise
-   * null. Never return a warning for a secret key: the console shows the warning in a confirmation
-   * form that contains the new value.
-   */
-  static @Nullable String consequencesOfChanging(String key) {
-    return switch (key) {
-      case "log.retention.ms", "log.retention.bytes", "log.cleanup.policy" ->
-          "This applies to every topic that does not override it, and may delete records.";
-      case "unclean.leader.election.enable" ->
-          "An unclean leader election can lose acknowledged records.";
-      case "listeners", "advertised.listeners", "listener.security.protocol.map" ->
-          "A wrong value can make the broker unreachable, also for this console.";
-      default -> null;
-    };
+  private static String change(
+      UserSession session, ConfigResource resource, ConfigEdit edit, String verb) {
+    var change = BrokerConfigChange.plan(session.kafka(), resource.target(), List.of(edit), false);
+    change.apply(session.kafka(), session.kafka().briefBarrier());
+    String result =
+        change.absent().getOrDefault(edit.key(), verb + " " + edit.key() + " of " + resource);
+    return (result + ". " + String.join(" ", change.warnings())).strip();
   }
 }

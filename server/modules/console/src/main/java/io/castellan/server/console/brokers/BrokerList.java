@@ -6,11 +6,11 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.ops.OpenApiDescription;
+import io.castellan.server.ops.brokers.BrokerLogDirectory;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.client.LogDirUsage;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -112,10 +112,7 @@ public record BrokerList(
               replicas.getOrDefault(id, 0) - (broker == null ? 0 : inSync.getOrDefault(id, 0)),
               leaders.getOrDefault(id, 0),
               preferred.getOrDefault(id, 0),
-              usage.byBroker().getOrDefault(id, List.of()).stream()
-                  .map(BrokerLogDirectory::of)
-                  .sorted(Comparator.comparing(BrokerLogDirectory::path))
-                  .toList()));
+              BrokerLogDirectory.of(usage, id)));
     }
     return summaries;
   }

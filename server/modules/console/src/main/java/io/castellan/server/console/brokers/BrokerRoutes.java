@@ -6,6 +6,7 @@ import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteTable;
 import io.castellan.server.ops.UrlBuilder;
+import io.castellan.server.ops.brokers.BrokerConfigKeys;
 import io.castellan.server.ops.client.ConfigResource;
 import java.util.List;
 
@@ -144,7 +145,7 @@ public final class BrokerRoutes {
               (session, input) ->
                   BrokerConfigEditor.set(session, defaults, input.key(), input.value()))
           .describedAs(input -> "Change " + input.key() + " of all brokers")
-          .confirm(input -> BrokerConfigEditor.consequencesOfChanging(input.key()))
+          .confirm(input -> BrokerConfigKeys.riskOfChanging(input.key()))
           .thenShow(input -> DEFAULTS);
     }
     routes
@@ -155,7 +156,7 @@ public final class BrokerRoutes {
             BrokerConfigEditor.DefaultKey.class,
             (session, input) -> BrokerConfigEditor.reset(session, defaults, input.key()))
         .describedAs(input -> "Reset " + input.key() + " of all brokers")
-        .confirm(input -> BrokerConfigEditor.consequencesOfChanging(input.key()))
+        .confirm(input -> BrokerConfigKeys.riskOfChanging(input.key()))
         .thenShow(input -> DEFAULTS);
   }
 
@@ -195,7 +196,7 @@ public final class BrokerRoutes {
                 BrokerConfigEditor.set(
                     session, ConfigResource.broker(input.id()), input.key(), input.value()))
         .describedAs(input -> "Change " + input.key() + " of broker " + input.id())
-        .confirm(input -> BrokerConfigEditor.consequencesOfChanging(input.key()))
+        .confirm(input -> BrokerConfigKeys.riskOfChanging(input.key()))
         .thenShow(input -> UrlBuilder.path("brokers", input.id(), "configs"));
     routes
         .action(
@@ -206,7 +207,7 @@ public final class BrokerRoutes {
             (session, input) ->
                 BrokerConfigEditor.reset(session, ConfigResource.broker(input.id()), input.key()))
         .describedAs(input -> "Reset " + input.key() + " of broker " + input.id())
-        .confirm(input -> BrokerConfigEditor.consequencesOfChanging(input.key()))
+        .confirm(input -> BrokerConfigKeys.riskOfChanging(input.key()))
         .thenShow(input -> UrlBuilder.path("brokers", input.id(), "configs"));
   }
 }

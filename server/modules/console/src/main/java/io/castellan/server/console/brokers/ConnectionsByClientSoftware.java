@@ -6,6 +6,7 @@ import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
+import io.castellan.server.kafkaclient.admin.ReportCalls;
 import io.castellan.server.ops.OpenApiDescription;
 import java.util.Comparator;
 import java.util.List;
@@ -24,7 +25,7 @@ public record ConnectionsByClientSoftware(
         boolean supported,
     int connections,
     ListPage<ClientSoftware> clients) {
-  private static final String KEY = "castellan.connected.clients";
+  private static final String KEY = ReportCalls.CLIENTS_KEY;
 
   /**
    * The parameters of a request to list a broker's connected clients: the broker id and the result

@@ -37,6 +37,7 @@ public final class KafkaClientFactory {
   private final Codecs codecs = Codecs.interpreted();
   private final NettyTransport transport;
   private final Supplier<List<HostPort>> bootstrapServers;
+  private final BrokerClientConfig config;
 
   /**
    * Creates the factory.
@@ -44,12 +45,23 @@ public final class KafkaClientFactory {
    * @param bootstrapServers returns the addresses to try first, or none while they are not known
    */
   public KafkaClientFactory(NettyTransport transport, Supplier<List<HostPort>> bootstrapServers) {
+    this(transport, bootstrapServers, CLIENT_CONFIG);
+  }
+
+  private KafkaClientFactory(
+      NettyTransport transport,
+      Supplier<List<HostPort>> bootstrapServers,
+      BrokerClientConfig config) {
+    this.config = config;
     this.transport = transport;
     this.bootstrapServers = bootstrapServers;
   }
 
   public KafkaClientFactory(ClusterConnectionConfig cluster) {
-    this(cluster.transport(), cluster::bootstrapServers);
+    this(
+        cluster.transport(),
+        cluster::bootstrapServers,
+        CLIENT_CONFIG.with(cluster.config().clientProperties()));
   }
 
   /**
@@ -87,8 +99,7 @@ public final class KafkaClientFactory {
     return new KafkaClusterClient(
         new ClusterClient(
             bootstrapServers,
-            (address, id) ->
-                new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG).async()),
+            (address, id) -> new BlockingKafkaClient(secured, codecs, address, config).async()),
         RETRY_MS,
         CLIENT_ID);
   }

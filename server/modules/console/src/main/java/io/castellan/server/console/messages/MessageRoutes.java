@@ -109,7 +109,7 @@ public final class MessageRoutes {
             RecordProducer.Copy.class,
             (session, input) -> {
               guard.check(session.kafka(), input.target(), "produce to");
-              return RecordProducer.copy(reader, session, input);
+              return RecordProducer.copy(reader, session, registry, input);
             })
         .describedAs(
             input ->

@@ -14,6 +14,8 @@ import io.castellan.server.kafkaclient.KeyPartitioner;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.ops.OpenApiDescription;
 import io.castellan.server.ops.records.FieldEncoding;
+import io.castellan.server.ops.records.OutgoingRecord;
+import io.castellan.server.ops.records.RecordWarnings;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -110,6 +112,7 @@ final class RecordProducer {
     return "Produced the record to "
         + send(
             session,
+            registry,
             input.topic(),
             input.partition(),
             System.currentTimeMillis(),
@@ -119,7 +122,8 @@ final class RecordProducer {
   }
 
   /** Produces a record's key, value and headers again, byte for byte. */
-  static String copy(TopicMessageReader reader, UserSession session, Copy input) {
+  static String copy(
+      TopicMessageReader reader, UserSession session, RegistryAccess registry, Copy input) {
     ScanEntry record =
         SingleKafkaRecordReader.readStored(
             reader, session, input.topic(), input.partition(), input.offset());
@@ -133,6 +137,7 @@ final class RecordProducer {
         + ", "
         + send(
             session,
+            registry,
             input.target(),
             staysInPartition ? Integer.valueOf(input.partition()) : input.toPartition(),
             input.keepTimestamp() ? record.timestamp() : System.currentTimeMillis(),
@@ -147,9 +152,10 @@ final class RecordProducer {
     return field == null ? null : field.bytes();
   }
 
-  /** Returns where the record was written, as the end of a sentence. */
+  /** Returns where the record was written, as the end of a sentence, and any warnings. */
   private static String send(
       UserSession session,
+      RegistryAccess registry,
       String name,
       @Nullable Integer chosenPartition,
       long timestampMs,
@@ -171,7 +177,28 @@ final class RecordProducer {
     var call = TopicCalls.produce(name, partition, batch, ClusterClient.ADMIN_TIMEOUT_MS);
     var result = session.kafka().send(leader, call);
     ClusterException.check(result.errorCode(), errorMessage(result), "produce to topic " + name);
-    return "partition " + partition + " at offset " + result.baseOffset() + ".";
+    var text =
+        new StringBuilder("partition " + partition + " at offset " + result.baseOffset() + ".");
+    var warnings =
+        new RecordWarnings(
+            name,
+            topic.partitions().size(),
+            () -> RecordWarnings.retentionMs(session.kafka().cluster(), name),
+            subject -> hasSubject(session, registry, subject),
+            (kind, warning) -> text.append(' ').append(warning));
+    warnings.check(
+        new OutgoingRecord(0, partition, timestampMs, key, value, headers),
+        System.currentTimeMillis());
+    warnings.finish();
+    return text.toString();
+  }
+
+  private static boolean hasSubject(UserSession session, RegistryAccess registry, String subject) {
+    try {
+      return !registry.client(session).versions(subject).isEmpty();
+    } catch (OperationException noRegistryOrSubject) {
+      return false;
+    }
   }
 
   private static @Nullable String errorMessage(Produce.Response.PartitionProduceResponse result) {

@@ -50,7 +50,9 @@ public record ClusterOverview(
           case UNKNOWN ->
               kafka == null
                   ? "The state of ZooKeeper is not known."
-                  : "There are no problems in what you may see.";
+                  : snapshot.mayDescribeCluster()
+                      ? "No problem was found, but not everything could be checked."
+                      : "There are no problems in what you may see.";
         },
         firstOfEachKind(problems),
         problems.size(),
@@ -65,7 +67,10 @@ public record ClusterOverview(
   private static HealthStatus status(
       ClusterHealthSnapshot snapshot, List<ClusterProblem> problems) {
     boolean seesAnything = snapshot.kafka() != null || snapshot.ensemble() != null;
-    return HealthStatus.of(problems, seesAnything && snapshot.mayDescribeCluster());
+    boolean isCurrent =
+        snapshot.isChecked(ClusterProblemKind.STALE_METADATA)
+            && snapshot.isChecked(ClusterProblemKind.LINK_DOWN);
+    return HealthStatus.of(problems, seesAnything && isCurrent && snapshot.mayDescribeCluster());
   }
 
   private static List<LinkedProblem> firstOfEachKind(List<ClusterProblem> problems) {

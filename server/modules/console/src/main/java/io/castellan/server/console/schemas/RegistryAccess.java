@@ -55,14 +55,30 @@ public final class RegistryAccess {
           "No schema registry is configured. Set castellan.schema.registry.listener to run one, or"
               + " castellan.console.schema.registry.url to use another.");
     }
-    boolean trusted = url == null || cluster.config().forwardsLoginToRegistry();
-    String authorization = Objects.requireNonNullElse(trusted ? session.authorization() : null, "");
+    String authorization =
+        Objects.requireNonNullElse(seesTheUser() ? session.authorization() : null, "");
     String address = session.clientAddress();
     return new RegistryClient(
         (method, path, body) ->
             call(api, new HttpApi.Request(method, path, authorization, address, body)),
         cache,
         address + " " + authorization);
+  }
+
+  /**
+   * Returns a client for a change. A registry that does not see the user would let everyone write
+   * with the console's own login, so the Kafka cluster then decides.
+   */
+  RegistryClient writer(UserSession session) {
+    if (!seesTheUser() && !session.clusterPermissions().alter()) {
+      throw OperationException.forbidden(
+          "This registry does not know the console's users, so a change needs Alter permission on the Kafka cluster.");
+    }
+    return client(session);
+  }
+
+  private boolean seesTheUser() {
+    return cluster.config().registryUrl() == null || cluster.config().forwardsLoginToRegistry();
   }
 
   private synchronized @Nullable TlsContext tls() {

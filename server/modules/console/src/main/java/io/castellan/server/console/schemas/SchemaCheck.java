@@ -17,7 +17,8 @@ public record SchemaCheck(
     int latestVersion,
     @OpenApiDescription("The difference from the latest version") List<LineDiff.Line> lines) {
 
-  record Proposal(
+  /** The schema to check. */
+  public record Proposal(
       String subject,
       String schema,
       @OpenApiDescription("The default is the type of the latest version")

@@ -1,8 +1,9 @@
 package io.castellan.server.console.schemas;
 
 import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.ops.UrlBuilder;
 
-/** The pages and API endpoints that show a schema registry. None of them changes it. */
+/** The pages and API endpoints that show a schema registry, and add versions to it. */
 public final class SchemaRoutes {
   private static final String SUBJECT = "/schemas/subjects/{subject}";
 
@@ -58,5 +59,14 @@ public final class SchemaRoutes {
             SchemaCheck.class,
             (session, input) -> SchemaCheck.fetch(registry.client(session), input))
         .page("schemas/verdict.jte");
+    routes
+        .action(
+            "POST",
+            SUBJECT + "/versions",
+            "Register a subject's next version",
+            NewSchemaVersion.class,
+            (session, input) -> input.register(registry, session))
+        .describedAs(input -> "Register a version of subject " + input.subject())
+        .thenShow(input -> UrlBuilder.path("schemas", "subjects", input.subject()));
   }
 }

@@ -115,6 +115,11 @@ public final class TemplateContext {
     return session.amqpUser();
   }
 
+  /** Returns whether a script will put the response into the page that it runs on. */
+  public boolean isPartial() {
+    return request.isFromHtmx();
+  }
+
   /** Returns the CSRF token that each form must send. */
   public String csrfToken() {
     return session.csrfToken();

@@ -99,7 +99,7 @@ final class KafkaSecretMasker {
           "The data contains "
               + MASK
               + ", which would overwrite a secret. Change credentials and"
-              + " broker configs through Kafka, for example with kafka-configs.sh.");
+              + " broker configs through Kafka, for example with castellan config.");
     }
   }
 }

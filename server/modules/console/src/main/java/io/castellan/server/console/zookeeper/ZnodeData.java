@@ -55,7 +55,7 @@ public record ZnodeData(
       throw OperationException.forbidden(
           path
               + " holds secrets of Kafka, so the console does not edit or export it. Change them"
-              + " through Kafka, for example with kafka-configs.sh.");
+              + " through Kafka, for example with castellan config.");
     }
     return read;
   }

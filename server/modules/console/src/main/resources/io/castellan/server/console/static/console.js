@@ -119,6 +119,13 @@
     }
   });
 
+  // A result that was shown for earlier input must not be taken for that of the present one.
+  document.addEventListener("input", ({ target }) => {
+    if (target instanceof HTMLElement && target.dataset.clears) {
+      document.querySelector(target.dataset.clears)?.replaceChildren();
+    }
+  });
+
   document.addEventListener("keydown", (event) => {
     const search = document.querySelector("input[type=search]");
     const isTyping = document.activeElement?.matches("input, textarea, select");

@@ -23,7 +23,8 @@
   /** @type {{new (options: object, data: (number | null)[][], parent: HTMLElement): Plot, tzDate: (date: Date, zone: string) => Date}} */
   const UPlot = Reflect.get(window, "uPlot");
   const HEIGHT = 170;
-  const timeZone = "UTC"; // As on every other page, so that a spike leads to its records.
+  /** The zone of every other page, so that a spike leads to its records. times.js sets it. */
+  const timeZone = () => document.documentElement.dataset.timeZone ?? "UTC";
   const DAY_MS = 86_400_000;
   const SUFFIXES = {
     RECORDS_PER_SECOND: " records/s",
@@ -37,9 +38,11 @@
   const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
   const exact = new Intl.NumberFormat("en", { maximumFractionDigits: 2 });
   const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
-  const clock = new Intl.DateTimeFormat("en", { timeStyle: "short", hourCycle: "h23", timeZone });
-  const clockWithSeconds = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23", timeZone });
-  const day = new Intl.DateTimeFormat("en", { month: "short", day: "numeric", timeZone });
+  const timeFormat = (/** @type {Intl.DateTimeFormatOptions} */ options) => (/** @type {number} */ time) =>
+    new Date(time).toLocaleString("en", { ...options, hourCycle: "h23", timeZone: timeZone() });
+  const clock = timeFormat({ timeStyle: "short" });
+  const clockWithSeconds = timeFormat({ timeStyle: "medium" });
+  const day = timeFormat({ month: "short", day: "numeric" });
 
   /** @param {number} bytes */
   function formatBytes(bytes) {
@@ -66,9 +69,9 @@
   function formatTimeTicks(timesMs, stepMs) {
     return timesMs.map((time) => {
       if (stepMs < 60_000) {
-        return clockWithSeconds.format(time);
+        return clockWithSeconds(time);
       }
-      return stepMs >= DAY_MS || clock.format(time) === "00:00" ? day.format(time) : clock.format(time);
+      return stepMs >= DAY_MS || clock(time) === "00:00" ? day(time) : clock(time);
     });
   }
 
@@ -125,6 +128,7 @@
       this.timer = 0;
       new ResizeObserver(() => this.plot?.setSize(this.size())).observe(this.area);
       document.addEventListener("themechange", () => this.draw());
+      document.addEventListener("zonechange", () => this.draw());
     }
 
     /** @param {string} name */
@@ -239,7 +243,7 @@
         };
       });
       /** @type {(plot: Plot, time: number | null) => string} */
-      const timeValue = (_, time) => (time === null ? "" : `${day.format(time)}, ${clockWithSeconds.format(time)} ${timeZone}`);
+      const timeValue = (_, time) => (time === null ? "" : `${day(time)}, ${clockWithSeconds(time)} ${timeZone()}`);
       /** @type {(plot: Plot, ticks: number[], axis: number, space: number, step: number) => string[]} */
       const timeTicks = (_plot, ticks, _axis, _space, step) => formatTimeTicks(ticks, step);
       /** @type {(plot: Plot, ticks: number[]) => string[]} */
@@ -249,7 +253,7 @@
       return {
         ...this.size(),
         ms: 1,
-        tzDate: (/** @type {number} */ time) => UPlot.tzDate(new Date(time), timeZone),
+        tzDate: (/** @type {number} */ time) => UPlot.tzDate(new Date(time), timeZone()),
         padding: [10, 12, 0, 0],
         cursor: { y: false },
         legend: { markers: { width: 0, fill: (/** @type {Plot} */ _, /** @type {number} */ i) => color(`--line-${i}`) } },

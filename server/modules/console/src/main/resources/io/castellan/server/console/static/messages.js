@@ -1,4 +1,4 @@
-// Continues a search of a topic step by step, and polls for a live tail.
+// Continues a search of a topic step by step, polls for a live tail, and opens a message below its row.
 "use strict";
 
 (() => {
@@ -59,6 +59,24 @@
   }
 
   /**
+   * @param {URL | string} url
+   * @param {AbortSignal} [signal]
+   */
+  async function fetchPage(url, signal) {
+    // With this header, a failure is a bare message and not a whole page.
+    const response = await fetch(url, { signal, headers: { "HX-Request": "true" } });
+    if (response.headers.has("HX-Redirect")) {
+      location.reload(); // The session has ended, so this leads to the login form.
+    }
+    const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    signal?.throwIfAborted();
+    if (!response.ok) {
+      throw new Error(page.body.textContent?.trim());
+    }
+    return page;
+  }
+
+  /**
    * Requests the next step, and shows its warnings.
    * @param {string} cursor
    * @param {number} limit
@@ -67,16 +85,7 @@
   async function fetchStep(cursor, limit, signal) {
     const url = urlAt(cursor);
     url.searchParams.set("limit", String(limit));
-    // With this header, a failure is a bare message and not a whole page.
-    const response = await fetch(url, { signal, headers: { "HX-Request": "true" } });
-    if (response.headers.has("HX-Redirect")) {
-      location.reload(); // The session has ended, so this leads to the login form.
-    }
-    const page = new DOMParser().parseFromString(await response.text(), "text/html");
-    signal.throwIfAborted();
-    if (!response.ok) {
-      throw new Error(page.body.textContent?.trim());
-    }
+    const page = await fetchPage(url, signal);
     // Records that could not be decoded are not read again, so that warning outlasts its step.
     const lasting = document.querySelector("[data-lasting]");
     if (lasting && !page.querySelector("[data-lasting]")) {
@@ -103,10 +112,15 @@
   const status = element("search-status");
   const progress = /** @type {HTMLProgressElement} */ (document.querySelector("#search-progress progress"));
   const pageSize = Number(element("messages").dataset.limit);
+  const isTail = element("messages").dataset.tail === "true";
   let { cursor, scanned, remaining, skipped } = stepOf(document);
 
   /** @type {AbortController | null} */
   let running = null;
+
+  function records() {
+    return [...rows.querySelectorAll(":scope > tr:not(.message-open)")];
+  }
 
   /** @param {Step} step */
   function advance(step) {
@@ -114,8 +128,8 @@
     remaining = step.remaining;
     scanned += step.scanned;
     skipped += step.skipped;
-    element("message-table").hidden = rows.childElementCount === 0;
-    element("message-empty").hidden = rows.childElementCount > 0 || remaining > 0;
+    element("message-table").hidden = records().length === 0;
+    element("message-empty").hidden = records().length > 0 || remaining > 0;
   }
 
   /**
@@ -145,7 +159,7 @@
   }
 
   function isPageIncomplete() {
-    return remaining > 0 && rows.childElementCount < pageSize;
+    return remaining > 0 && records().length < pageSize;
   }
 
   function searched() {
@@ -158,10 +172,10 @@
     while (isPageIncomplete()) {
       progress.value = scanned / (scanned + remaining);
       status.textContent = `Searching: ${searched()}`;
-      const step = await fetchStep(cursor, pageSize - rows.childElementCount, signal);
+      const step = await fetchStep(cursor, pageSize - records().length, signal);
       rows.append(...step.rows);
       advance(step);
-      element("message-count").textContent = count(rows.childElementCount, "record");
+      element("message-count").textContent = count(records().length, "record");
       next.setAttribute("href", urlAt(cursor).href);
       next.hidden = remaining === 0;
     }
@@ -192,7 +206,10 @@
       try {
         const step = await fetchStep(cursor, RECORDS_PER_POLL, signal);
         rows.prepend(...step.rows.reverse());
-        [...rows.children].slice(MAX_TAIL_ROWS).forEach((row) => row.remove());
+        for (const row of records().slice(MAX_TAIL_ROWS)) {
+          close(row);
+          row.remove();
+        }
         advance(step);
         status.textContent = tailStatus();
       } catch (failure) {
@@ -203,7 +220,77 @@
     }
   }
 
-  if (element("messages").dataset.tail === "true") {
+  /**
+   * Shows a message's own page in a cell of the list.
+   * @param {HTMLElement} cell
+   * @param {string} url
+   */
+  async function load(cell, url) {
+    cell.dataset.url = url;
+    let content;
+    try {
+      content = element("message", await fetchPage(url));
+      content.removeAttribute("id");
+    } catch (failure) {
+      content = Object.assign(document.createElement("div"), { className: "alert error", textContent: describe(failure) });
+    }
+    if (cell.dataset.url === url) { // A later request may have overtaken this one.
+      cell.replaceChildren(content);
+      Reflect.get(window, "htmx").process(content);
+      document.dispatchEvent(new Event("messageopen"));
+    }
+  }
+
+  /**
+   * Returns whether the row's message was open.
+   * @param {Element} row
+   */
+  function close(row) {
+    const isOpen = row.nextElementSibling?.matches(".message-open") ?? false;
+    if (isOpen) {
+      row.nextElementSibling?.remove();
+      row.querySelector(".message-link")?.setAttribute("aria-expanded", "false");
+    }
+    return isOpen;
+  }
+
+  /**
+   * @param {Element} row
+   * @param {HTMLAnchorElement} link
+   */
+  function open(row, link) {
+    if (isTail && running) {
+      element("tail-toggle").click(); // New records would push the message out of sight.
+    }
+    const below = Object.assign(document.createElement("tr"), { className: "message-open" });
+    const cell = Object.assign(below.insertCell(), { colSpan: 6, textContent: "Loading…" });
+    row.after(below);
+    link.setAttribute("aria-expanded", "true");
+    load(cell, link.href);
+  }
+
+  rows.addEventListener("click", (event) => {
+    const { target } = event;
+    if (!(target instanceof Element) || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) {
+      return; // A link then opens in another tab, as usual.
+    }
+    const cell = target.closest(".message-open > td");
+    const row = target.closest("tr");
+    const link = row?.querySelector(".message-link");
+    if (cell instanceof HTMLElement) {
+      if (target instanceof HTMLAnchorElement && target.matches(".formats a")) {
+        event.preventDefault();
+        load(cell, target.href);
+      }
+    } else if (row && link instanceof HTMLAnchorElement && (target === link || getSelection()?.isCollapsed)) {
+      event.preventDefault();
+      if (!close(row)) {
+        open(row, link);
+      }
+    }
+  });
+
+  if (isTail) {
     progress.hidden = true;
     control(element("tail-toggle"), { stop: "Pause", start: "Resume" }, tail, () => "Paused.");
   } else if (isPageIncomplete()) {

@@ -130,7 +130,8 @@ class AlertTrackerTest {
   }
 
   private static BrokerHealth broker(int id, Status status) {
-    return new BrokerHealth(id, status, "host" + id + ":9092", null, null, 0, 0, List.of(), false);
+    return new BrokerHealth(
+        id, status, "host" + id + ":9092", null, null, 0, 0, List.of(), false, false);
   }
 
   private List<String> update(long nowMs, List<ClusterProblem> problems) {

@@ -2,6 +2,7 @@ package io.castellan.server.schemas.avro;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.BigIntegerNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.DoubleNode;
@@ -16,6 +17,7 @@ import io.castellan.server.schemas.DataPath;
 import io.castellan.server.schemas.PayloadReader;
 import io.castellan.server.schemas.SchemaJson;
 import io.castellan.server.schemas.SchemaLimits;
+import io.castellan.server.schemas.UnionStyle;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
@@ -26,17 +28,27 @@ import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes one record to plain JSON: a union is its value, and a logical type is readable. */
+/**
+ * Decodes one record to plain JSON, in which a logical type is readable, and a union is its value
+ * unless that hides its branch.
+ */
 final class AvroDecoder {
-  private final DataPath path = new DataPath();
-  private final PayloadReader in;
+  /** Each union in the style {@code BOTH} doubles what it contains, so deeper ones are plain. */
+  private static final int MAX_DOUBLINGS = 3;
 
-  private AvroDecoder(ByteBuffer payload) {
+  private final DataPath path = new DataPath();
+  private final AvroBranches branches = new AvroBranches();
+  private final PayloadReader in;
+  private final UnionStyle style;
+  private int doublings;
+
+  private AvroDecoder(ByteBuffer payload, UnionStyle style) {
     in = new PayloadReader(payload, path);
+    this.style = style;
   }
 
-  static JsonNode decode(Schema schema, ByteBuffer payload) {
-    AvroDecoder decoder = new AvroDecoder(payload);
+  static JsonNode decode(Schema schema, ByteBuffer payload, UnionStyle style) {
+    AvroDecoder decoder = new AvroDecoder(payload, style);
     // Confluent's serializers write a schema of plain bytes without the length.
     JsonNode value =
         schema.getType() == Schema.Type.BYTES
@@ -68,17 +80,54 @@ final class AvroDecoder {
       case NULL -> NullNode.getInstance();
       case BOOLEAN -> bool();
       case INT, LONG -> integer(schema);
-      case FLOAT -> FloatNode.valueOf(Float.intBitsToFloat(in.fixed32()));
-      case DOUBLE -> DoubleNode.valueOf(Double.longBitsToDouble(in.fixed64()));
+      case FLOAT -> finite(FloatNode.valueOf(Float.intBitsToFloat(in.fixed32())));
+      case DOUBLE -> finite(DoubleNode.valueOf(Double.longBitsToDouble(in.fixed64())));
       case STRING -> TextNode.valueOf(in.text(in.zigzag()));
       case BYTES -> binary(schema, in.zigzag());
       case FIXED -> binary(schema, schema.getFixedSize());
       case ENUM -> symbol(schema);
-      case UNION -> read(choose(schema.getTypes(), "union branch"));
+      case UNION -> union(schema);
       case RECORD -> record(schema);
       case ARRAY -> array(schema.getElementType());
       case MAP -> map(schema.getValueType());
     };
+  }
+
+  /** JSON has no numbers for NaN and the infinities. */
+  private static JsonNode finite(JsonNode number) {
+    return Double.isFinite(number.doubleValue()) ? number : TextNode.valueOf(number.asText());
+  }
+
+  private JsonNode union(Schema union) {
+    int index = index(union.getTypes(), "union branch");
+    Schema branch = union.getTypes().get(index);
+    if (style == UnionStyle.BOTH && doublings < MAX_DOUBLINGS && isOneOfSeveral(union, branch)) {
+      doublings++;
+      ObjectNode record = record(branch);
+      doublings--;
+      return named(branch, record).setAll(record);
+    }
+    JsonNode value = read(branch);
+    return style != UnionStyle.NAMED
+            || AvroBranches.isObvious(union, value)
+            || branches.match(union, value).equals(new AvroBranches.Match(index, false, -1))
+        ? value
+        : named(branch, value);
+  }
+
+  private static boolean isOneOfSeveral(Schema union, Schema branch) {
+    return branch.getType() == Schema.Type.RECORD
+        && union.getTypes().stream()
+                .map(Schema::getType)
+                .filter(type -> type == Schema.Type.RECORD || type == Schema.Type.MAP)
+                .limit(2)
+                .count()
+            == 2;
+  }
+
+  private ObjectNode named(Schema branch, JsonNode value) {
+    path.countText(branch.getFullName().length());
+    return JsonNodeFactory.instance.objectNode().set(branch.getFullName(), value);
   }
 
   private JsonNode bool() {
@@ -106,7 +155,9 @@ final class AvroDecoder {
     LogicalTypes.Decimal decimal = decimal(schema);
     if (decimal != null && length > 0 && length <= SchemaJson.MAX_DIGITS / 2) {
       path.countText(decimal.getScale());
-      return DecimalNode.valueOf(new BigDecimal(new BigInteger(bytes), decimal.getScale()));
+      return decimal.getScale() == 0
+          ? BigIntegerNode.valueOf(new BigInteger(bytes))
+          : DecimalNode.valueOf(new BigDecimal(new BigInteger(bytes), decimal.getScale()));
     }
     if (isUuid(schema)) {
       ByteBuffer halves = ByteBuffer.wrap(bytes);
@@ -116,20 +167,20 @@ final class AvroDecoder {
   }
 
   private JsonNode symbol(Schema schema) {
-    String symbol = choose(schema.getEnumSymbols(), "enum symbol");
+    String symbol = schema.getEnumSymbols().get(index(schema.getEnumSymbols(), "enum symbol"));
     path.countText(symbol.length());
     return TextNode.valueOf(symbol);
   }
 
-  private <T> T choose(List<T> choices, String what) {
+  private int index(List<?> choices, String what) {
     long index = in.zigzag();
     if (index < 0 || index >= choices.size()) {
       throw path.error("there is no " + what + " with index " + index);
     }
-    return choices.get((int) index);
+    return (int) index;
   }
 
-  private JsonNode record(Schema schema) {
+  private ObjectNode record(Schema schema) {
     ObjectNode record = JsonNodeFactory.instance.objectNode();
     for (Schema.Field field : schema.getFields()) {
       readInto(record, field.name(), field.schema());

@@ -2,6 +2,7 @@ package io.castellan.server.schemas.avro;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.LongNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.server.schemas.DataPath;
 import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.PayloadWriter;
@@ -15,9 +16,11 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
 import org.apache.avro.util.internal.Accessor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes the JSON that {@link AvroDecoder} returns. It also accepts numbers for times, and a union
@@ -26,18 +29,25 @@ import org.apache.avro.util.internal.Accessor;
 final class AvroEncoder {
   private final DataPath path = new DataPath();
   private final PayloadWriter out = new PayloadWriter(path);
+  private final AvroBranches exact = new AvroBranches();
 
   /** In a field's default, bytes are a string with one character for each. */
   private boolean inDefault;
 
+  /** Describes the first value that fits several named types of a union. */
+  private @Nullable String guess;
+
   private AvroEncoder() {}
 
-  static byte[] encode(Schema schema, JsonNode value) {
+  static byte[] encode(Schema schema, JsonNode value, Consumer<String> onGuess) {
     AvroEncoder encoder = new AvroEncoder();
     if (schema.getType() == Schema.Type.BYTES) {
       return encoder.binary(schema, value);
     }
     encoder.write(schema, value);
+    if (encoder.guess != null) {
+      onGuess.accept(encoder.guess);
+    }
     return encoder.out.toBytes();
   }
 
@@ -131,37 +141,34 @@ final class AvroEncoder {
     out.zigzag(schema.getEnumOrdinal(value.textValue()));
   }
 
-  /** Writes the first branch that accepts the value. */
+  /** Writes the branch that would print the value, or else the first that accepts it. */
   private void writeUnion(Schema union, JsonNode value) {
     List<Schema> branches = union.getTypes();
-    Integer named =
-        value.isObject() && value.size() == 1
-            ? union.getIndexNamed(value.fieldNames().next())
-            : null;
-    int size = out.size();
-    int depth = path.depth();
-    boolean wasInDefault = inDefault;
+    if (!inDefault && !AvroBranches.isObvious(union, value)) {
+      AvroBranches.Match match = exact.match(union, value);
+      if (match.index() >= 0) {
+        if (match.rival() >= 0) {
+          onGuess(branches.get(match.index()), branches.get(match.rival()));
+        }
+        out.zigzag(match.index());
+        write(branches.get(match.index()), match.named() ? value.elements().next() : value);
+        return;
+      }
+    }
     List<InvalidDataException> failures = new ArrayList<>();
     for (int i = 0; i < branches.size(); i++) {
       path.count(1);
       Schema branch = branches.get(i);
-      if ((branch.getType() == Schema.Type.NULL) != value.isNull()
-          || losesDigits(union, branch, value)) {
-        continue;
-      }
-      try {
-        out.zigzag(i);
-        write(branch, value);
+      if ((branch.getType() == Schema.Type.NULL) == value.isNull()
+          && !losesDigits(union, branch, value)
+          && tryBranch(i, branch, value, failures)) {
+        if (!inDefault && guess == null && branch.getType() == Schema.Type.RECORD) {
+          findRival(branches, i, value);
+        }
         return;
-      } catch (InvalidDataException e) {
-        failures.add(e);
-        out.truncate(size);
-        path.unwind(depth);
-        inDefault = wasInDefault;
-        // A failed attempt costs far more than a value.
-        path.count(3);
       }
     }
+    Integer named = AvroBranches.namedBy(union, value);
     if (named != null) {
       out.zigzag(named);
       write(branches.get(named), value.elements().next());
@@ -169,6 +176,51 @@ final class AvroEncoder {
       throw failures.get(0);
     } else {
       throw path.expectedOneOf(branches.stream().map(Schema::getFullName), value);
+    }
+  }
+
+  private boolean tryBranch(
+      int index, Schema branch, JsonNode value, List<InvalidDataException> failures) {
+    int size = out.size();
+    int depth = path.depth();
+    boolean wasInDefault = inDefault;
+    String earlierGuess = guess;
+    try {
+      out.zigzag(index);
+      write(branch, value);
+      return true;
+    } catch (InvalidDataException e) {
+      failures.add(e);
+      out.truncate(size);
+      path.unwind(depth);
+      inDefault = wasInDefault;
+      guess = earlierGuess;
+      // A failed attempt costs far more than a value.
+      path.count(3);
+      return false;
+    }
+  }
+
+  /** Looks for a later record that accepts the value too, as one may with its defaults. */
+  private void findRival(List<Schema> branches, int chosen, JsonNode value) {
+    int size = out.size();
+    for (int i = chosen + 1; i < branches.size() && guess == null; i++) {
+      if (branches.get(i).getType() == Schema.Type.RECORD
+          && tryBranch(i, branches.get(i), value, new ArrayList<>())) {
+        out.truncate(size);
+        onGuess(branches.get(chosen), branches.get(i));
+      }
+    }
+  }
+
+  private void onGuess(Schema chosen, Schema rival) {
+    if (guess == null) {
+      String name = SchemaLimits.abbreviate(chosen.getFullName());
+      guess =
+          path.error(
+                  "it fits both %s and %s. Name the type, as in {\"%s\": ...}"
+                      .formatted(name, SchemaLimits.abbreviate(rival.getFullName()), name))
+              .getMessage();
     }
   }
 
@@ -218,7 +270,7 @@ final class AvroEncoder {
     writeCount(value);
     for (Map.Entry<String, JsonNode> entry : value.properties()) {
       path.enter(entry.getKey());
-      writeWithLength(entry.getKey().getBytes(StandardCharsets.UTF_8));
+      writeWithLength(out.toUtf8(TextNode.valueOf(entry.getKey())));
       write(values, entry.getValue());
       path.leave();
     }

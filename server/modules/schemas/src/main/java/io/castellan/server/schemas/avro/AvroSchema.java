@@ -5,12 +5,14 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.schemas.Direction;
 import io.castellan.server.schemas.Incompatibility;
+import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.ParsedSchema;
 import io.castellan.server.schemas.SchemaJson;
 import io.castellan.server.schemas.SchemaType;
 import io.castellan.server.schemas.TagEditor;
 import io.castellan.server.schemas.TagEditor.EntityType;
+import io.castellan.server.schemas.UnionStyle;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.apache.avro.AvroRuntimeException;
 import org.apache.avro.LogicalType;
 import org.apache.avro.LogicalTypes;
@@ -167,12 +170,27 @@ public final class AvroSchema implements ParsedSchema {
 
   @Override
   public JsonNode decode(ByteBuffer payload) {
-    return AvroDecoder.decode(schema, payload);
+    return decode(payload, UnionStyle.NAMED);
+  }
+
+  @Override
+  public JsonNode decode(ByteBuffer payload, UnionStyle style) {
+    return AvroDecoder.decode(schema, payload, style);
   }
 
   @Override
   public byte[] encode(String json, @Nullable String messageName) {
-    return AvroEncoder.encode(schema, SchemaJson.parse(json));
+    return encode(
+        json,
+        messageName,
+        guess -> {
+          throw new InvalidDataException(guess);
+        });
+  }
+
+  @Override
+  public byte[] encode(String json, @Nullable String messageName, Consumer<String> onGuess) {
+    return AvroEncoder.encode(schema, SchemaJson.parseInput(json), onGuess);
   }
 
   private static void checkNames(JsonNode node) {

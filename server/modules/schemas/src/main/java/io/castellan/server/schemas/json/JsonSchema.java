@@ -1,6 +1,7 @@
 package io.castellan.server.schemas.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.Direction;
 import io.castellan.server.schemas.Incompatibility;
 import io.castellan.server.schemas.ParsedSchema;
@@ -112,7 +113,12 @@ public final class JsonSchema implements ParsedSchema {
 
   @Override
   public byte[] encode(String json, @Nullable String messageName) {
-    return validate(SchemaJson.parse(json)).toString().getBytes(StandardCharsets.UTF_8);
+    JsonNode value = validate(SchemaJson.parseInput(json));
+    String text = value.toString();
+    // Half of a surrogate pair survives only as an escape.
+    return StandardCharsets.UTF_8.newEncoder().canEncode(text)
+        ? text.getBytes(StandardCharsets.UTF_8)
+        : JsonMappers.bytes(value);
   }
 
   private synchronized JsonNode validate(JsonNode value) {

@@ -12,9 +12,12 @@ import com.google.protobuf.Descriptors.OneofDescriptor;
 import io.castellan.server.schemas.DataPath;
 import io.castellan.server.schemas.PayloadWriter;
 import java.math.BigInteger;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -39,8 +42,15 @@ final class ProtobufEncoder {
     PayloadWriter out = new PayloadWriter(path);
     Set<String> used = new HashSet<>();
     Map<OneofDescriptor, String> chosen = new HashMap<>();
-    for (FieldDescriptor field : type.getFields()) {
-      String name = json.has(field.getName()) ? field.getName() : field.getJsonName();
+    // Generated code writes the fields in the order of their numbers, which matters for keys.
+    List<FieldDescriptor> fields = new ArrayList<>(type.getFields());
+    fields.sort(Comparator.comparingInt(FieldDescriptor::getNumber));
+    for (FieldDescriptor field : fields) {
+      // One field's name in camel case may be another's own.
+      String name =
+          json.has(field.getName()) || type.findFieldByName(field.getJsonName()) != null
+              ? field.getName()
+              : field.getJsonName();
       used.add(name);
       path.enter(name);
       JsonNode item = json.path(name);

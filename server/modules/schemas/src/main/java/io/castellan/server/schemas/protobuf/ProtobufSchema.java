@@ -130,7 +130,7 @@ public final class ProtobufSchema implements ParsedSchema {
     PayloadWriter out = new PayloadWriter(new DataPath());
     out.zigzag(indexes.size());
     indexes.forEach(out::zigzag);
-    out.bytes(ProtobufEncoder.encode(message, SchemaJson.parse(json)));
+    out.bytes(ProtobufEncoder.encode(message, SchemaJson.parseInput(json)));
     return out.toBytes();
   }
 

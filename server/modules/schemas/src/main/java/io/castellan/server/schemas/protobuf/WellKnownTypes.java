@@ -24,24 +24,34 @@ final class WellKnownTypes {
   static final String VALUE = "google.protobuf.Value";
 
   private static final String WRAPPERS = "google/protobuf/wrappers.proto";
+  private static final int NANOS_PER_SECOND = 1_000_000_000;
+
+  /** The seconds in a duration's text have at most 18 digits. */
+  private static final long DURATION_LIMIT = 1_000_000_000_000_000_000L;
 
   private WellKnownTypes() {}
 
   static JsonNode toValue(Descriptor type, ObjectNode fields) {
     long seconds = fields.path("seconds").asLong();
     int nanos = fields.path("nanos").asInt();
+    boolean isNormal = fields.size() == 2 && nanos > -NANOS_PER_SECOND && nanos < NANOS_PER_SECOND;
     return switch (type.getFullName()) {
       case "google.protobuf.Timestamp" ->
-          seconds > Instant.MIN.getEpochSecond() / 2 && seconds < Instant.MAX.getEpochSecond() / 2
+          isNormal
+                  && nanos >= 0
+                  && seconds > Instant.MIN.getEpochSecond() / 2
+                  && seconds < Instant.MAX.getEpochSecond() / 2
               ? TextNode.valueOf(Instant.ofEpochSecond(seconds, nanos).toString())
               : fields;
       case "google.protobuf.Duration" ->
-          TextNode.valueOf(
-              BigDecimal.valueOf(seconds)
-                      .add(BigDecimal.valueOf(nanos, 9))
-                      .stripTrailingZeros()
-                      .toPlainString()
-                  + "s");
+          isNormal && Long.signum(seconds) * nanos >= 0 && seconds / DURATION_LIMIT == 0
+              ? TextNode.valueOf(
+                  BigDecimal.valueOf(seconds)
+                          .add(BigDecimal.valueOf(nanos, 9))
+                          .stripTrailingZeros()
+                          .toPlainString()
+                      + "s")
+              : fields;
       case "google.protobuf.Struct", "google.protobuf.ListValue" -> only(fields);
       case VALUE ->
           fields.isEmpty() || fields.has("null_value") ? NullNode.getInstance() : only(fields);
@@ -80,14 +90,20 @@ final class WellKnownTypes {
     long scale = fields.path("scale").asLong();
     // Exponents are bounded, since a number is written with as many digits.
     if (unscaled.isEmpty()
+        || fields.size() > 3
         || unscaled.length() > SchemaJson.MAX_DIGITS / 2
         || scale < -100
         || scale > 100) {
       return fields;
     }
     try {
-      return DecimalNode.valueOf(
-          new BigDecimal(new BigInteger(Base64.getDecoder().decode(unscaled)), (int) scale));
+      var number =
+          new BigDecimal(new BigInteger(Base64.getDecoder().decode(unscaled)), (int) scale);
+      // Readers round to a lower precision, so the digits alone would be another number.
+      long precision = fields.path("precision").asLong();
+      return precision == 0 || precision >= number.precision()
+          ? DecimalNode.valueOf(number)
+          : fields;
     } catch (IllegalArgumentException e) {
       // A schema can declare another message under this name.
       return fields;

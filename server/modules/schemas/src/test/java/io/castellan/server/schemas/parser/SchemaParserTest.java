@@ -47,7 +47,7 @@ class SchemaParserTest {
                   : new SchemaText(SchemaType.AVRO, record.formatted(subject), leaf);
             });
     assertEquals(List.of("A", "leaf", "B"), asked);
-    assertEquals(quoted("{'f':'X'}"), schema.decode(hex("0200")).toString());
+    assertEquals(quoted("{'B':{'f':'X'}}"), schema.decode(hex("0200")).toString());
   }
 
   @Test

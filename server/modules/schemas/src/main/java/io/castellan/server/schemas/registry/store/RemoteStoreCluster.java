@@ -30,8 +30,7 @@ import java.util.function.Supplier;
 /** Any Kafka cluster, used as an ordinary client with the ACLs that Confluent's registry needs. */
 public final class RemoteStoreCluster implements StoreCluster {
   private static final int TIMEOUT_MS = 10_000;
-  private static final BrokerClientConfig CLIENT =
-      new BrokerClientConfig("schema-registry", TIMEOUT_MS, TIMEOUT_MS, 32 << 20);
+  private static final int MAX_RESPONSE_BYTES = 32 << 20;
 
   private final StandaloneRegistryConfig config;
   private final NettyTransport transport;
@@ -49,7 +48,9 @@ public final class RemoteStoreCluster implements StoreCluster {
     this.config = config;
     this.transport = transport;
     this.servers = config.store().servers();
-    this.client = ClusterClient.open(transport, () -> servers, config.store().security(), CLIENT);
+    var settings =
+        new BrokerClientConfig("schema-registry", config.store().timeouts(), MAX_RESPONSE_BYTES);
+    this.client = ClusterClient.open(transport, () -> servers, config.store().security(), settings);
   }
 
   /** Returns the id in the latest metadata. */
