@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Tag;
@@ -89,10 +90,48 @@ class HealthCommandTest {
   }
 
   @Test
+  void kraftLeaderIsNeededWhileItsFollowersCannotReachEachOther() throws Exception {
+    try (var cluster = new KraftTestCluster(directory, 1, 2, 3)) {
+      Map<String, String> raft = Map.of(KraftConfig.QUORUM_TYPE, "raft");
+      List<Map<String, String>> voters =
+          Stream.of(1, 2, 3).map(id -> cluster.define(id, "controller", raft)).toList();
+      cluster.define(4, "broker", raft);
+      cluster.start(1, 2, 3, 4);
+      target = "--bootstrap-server " + cluster.bootstrapServers();
+      expect(0, "HEALTHY", "--wait 60");
+      int leader;
+      try (Admin admin = cluster.admin()) {
+        leader = admin.describeMetadataQuorum().quorumInfo().get().leaderId();
+      }
+      String caveat = cluster.node(leader).health().canStop().get().caveat();
+      assertTrue(caveat.startsWith("Not checked: whether the brokers reach"), caveat);
+      int from = leader % 3 + 1;
+      int to = from % 3 + 1;
+
+      cluster.stop(from);
+      voters
+          .get(from - 1)
+          .computeIfPresent(
+              "controller.quorum.voters",
+              (key, all) -> all.replace(":" + cluster.controllerPort(to), ":" + FreePorts.free()));
+      cluster.start(from);
+
+      String needed =
+          "cannot stop now: the quorum would be lost, because voter %d cannot connect to voter %d"
+              .formatted(from, to);
+      Await.eventually(() -> expect(1, needed, "--can-stop " + leader));
+      assertEquals(needed, cluster.node(leader).health().canStop().get().text());
+      expect(0, "can stop", "--wait 60 --can-stop " + to);
+      expect(3, "WARNING: Controller " + from + " cannot connect to controller " + to, "");
+    }
+  }
+
+  @Test
   void ensembleNeedsAMajorityWithoutTheServer() throws Exception {
     List<Integer> ports = List.of(FreePorts.free(), FreePorts.free(), FreePorts.free());
     Map<String, String> config =
         new HashMap<>(Map.of("initLimit", "10", "syncLimit", "5", "preAllocSize", "64"));
+    config.put("4lw.commands.whitelist", "srvr");
     for (int id = 1; id <= 3; id++) {
       config.put(
           "server." + id,
@@ -113,7 +152,9 @@ class HealthCommandTest {
         servers.add(Node.start(ZooCfg.of(config, Map.of()), null));
       }
       expect(0, "all 3 servers are serving", "--wait 60");
+      expect(0, "if link is in its 4lw.commands.whitelist", "");
       expect(0, "can stop", "--can-stop zookeeper:2");
+      expect(0, "link is not in their 4lw.commands.whitelist", "--can-stop zookeeper:2 --json");
       expect(1, "no server 7", "--can-stop zookeeper:7");
     }
   }
@@ -136,6 +177,20 @@ class HealthCommandTest {
       expect(3, "no redundancy: the quorum", "--can-stop 1 --skip amqp");
       expect(1, "ZooKeeper is skipped", "--can-stop 1 --skip amqp,zookeeper");
       expect(0, "can stop", "--can-stop broker:1 --skip amqp");
+    }
+  }
+
+  @Test
+  void brokerThatAcceptsTheConnectionButIsLateIsOnlyAWarning() throws Exception {
+    try (var cluster = new KraftTestCluster(directory, 1);
+        var late = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      cluster
+          .define(1, KraftTestCluster.COMBINED, Map.of(KraftConfig.QUORUM_TYPE, "raft"))
+          .put("advertised.listeners", "PLAINTEXT://127.0.0.1:" + late.getLocalPort());
+      cluster.start(1);
+      target = "--bootstrap-server " + cluster.bootstrapServers();
+
+      expect(3, "WARNING: Broker 1 is slow to respond", "");
     }
   }
 

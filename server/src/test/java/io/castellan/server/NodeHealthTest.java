@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.kafkaclient.admin.ReportCalls;
+import io.castellan.server.lane.Clock;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.net.URI;
@@ -15,8 +17,10 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -60,8 +64,7 @@ class NodeHealthTest {
             .get();
       }
       await(
-          "can-stop",
-          "409 no redundancy: single-0 would have 0 of 1 replicas in sync, and needs 1");
+          "can-stop", "409 no redundancy: single-0 would have 0 of 1 replica in sync, and needs 1");
       Await.strictly(() -> IntStream.of(2, 3, 4).allMatch(id -> canStop(cluster, id)));
 
       cluster.kill(4);
@@ -127,6 +130,39 @@ class NodeHealthTest {
       }
       await("live", "200 live");
       await("in-sync", "200 in sync");
+    }
+  }
+
+  @Test
+  void aLeaderReportsOnlyTheInSyncFollowerThatHasStoppedFetching() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
+      Map<String, String> config =
+          Map.of(
+              KraftConfig.QUORUM_TYPE,
+              "raft",
+              "castellan.early.failover.enable",
+              "false",
+              "broker.session.timeout.ms",
+              "60000");
+      cluster.define(1, KraftTestCluster.COMBINED, config);
+      cluster.define(2, "broker", config);
+      cluster.define(3, "broker", config);
+      cluster.start(1, 2, 3);
+      cluster.everyBroker().awaitBrokers(3);
+      var peers = requireNonNull(cluster.node(1).broker()).logCluster();
+      Supplier<Set<Long>> silent =
+          () -> ReportCalls.askOnce(peers.client(1, "test"), 1).join().get(1).silentFollowers();
+
+      cluster.kill(3);
+      long beforeMs = Clock.SYSTEM.monotonicMs();
+      try (Admin admin = cluster.admin()) {
+        admin.createTopics(List.of(new NewTopic("t", Map.of(0, List.of(1, 2, 3))))).all().get();
+      }
+
+      Await.strictly(() -> !silent.get().isEmpty());
+      assertTrue(Clock.SYSTEM.monotonicMs() - beforeMs >= 3_000, "a first fetch may take a while");
+      // Broker 2 goes on fetching, although the topic is idle.
+      Await.strictly(() -> silent.get().equals(Set.of(3L)));
     }
   }
 

@@ -8,6 +8,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Failures;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.Watchdog;
+import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.List;
 import java.util.Objects;
@@ -63,6 +64,21 @@ public final class NodeHealth implements HealthSource, AutoCloseable {
 
   public void onStopping() {
     phase = Phase.STOPPING;
+  }
+
+  /** Returns whether all services have started and none is stopping, however healthy they are. */
+  public boolean isRunning() {
+    return phase == Phase.RUNNING;
+  }
+
+  /** Returns the metrics of the node's KRaft broker from early in its start on, or null. */
+  public @Nullable ServerMetricsReader brokerMetrics() {
+    for (Service service : services) {
+      if (service instanceof BrokerService broker) {
+        return broker.kraftMetrics();
+      }
+    }
+    return null;
   }
 
   /** Starts the {@link Watchdog}. Call it if a probe can ask, and once recovery is over. */

@@ -13,13 +13,17 @@ public record QuorumView(DescribeQuorum.Response.Partition quorum) {
   public static final long MAX_VOTER_LAG_MS = 2_000;
 
   /** Applies the {@link StopRule}. An error lists no voters, which is no permission to stop. */
-  public static StopVerdict canStop(int node, DescribeQuorum.Response response) {
+  public static StopVerdict canStop(
+      int node, DescribeQuorum.Response response, PeerReports reports) {
     ErrorCode error = ErrorCode.forCode(response.errorCode());
     return response.topics().stream()
         .flatMap(topic -> topic.partitions().stream())
         .filter(quorum -> !quorum.currentVoters().isEmpty())
         .map(QuorumView::new)
-        .map(view -> StopRule.majority(node, view.voters(), view.caughtUpVoters()))
+        .map(
+            view ->
+                StopRule.majority(
+                    node, view.quorum.leaderId(), view.voters(), view.caughtUpVoters(), reports))
         .findFirst()
         .orElse(
             StopVerdict.unknown(

@@ -116,6 +116,8 @@ public final class HealthCommand implements CommandAction {
   public int run(Invocation call) throws IOException, InterruptedException {
     if (brokers != null && brokers < 1) {
       throw new ConfigException("--expect-brokers must be at least 1");
+    } else if (zooKeeper != null && zooKeeper.isBlank()) {
+      throw new ConfigException("--zookeeper is empty. Is a shell variable not set?");
     } else if (node != null) {
       return canStop(call, node);
     }
@@ -158,6 +160,9 @@ public final class HealthCommand implements CommandAction {
             StopVerdict::unknown,
             found -> found.answer() == StopVerdict.Answer.NOT_NOW ? found.reason() : "");
     output.print(call.terminal(), verdict, () -> call.terminal().print(verdict.text()));
+    if (!verdict.caveat().isEmpty()) {
+      call.terminal().notice(verdict.caveat());
+    }
     return switch (verdict.answer()) {
       case YES -> 0;
       case NOT_NOW -> 1;

@@ -140,7 +140,7 @@ public record AmqpHealth(
               node.name(),
               "Node " + node.name() + " is down",
               "Its clients must connect to another node, and replicated queues have one copy less.",
-              "Start it. If it is gone for good, remove it with rabbitmqctl forget_cluster_node. Messages that only it had are then lost."));
+              "Start it. If it is running, check the network between it and the other nodes. If it is gone for good, remove it with rabbitmqctl forget_cluster_node. Messages that only it had are then lost."));
     }
     if (node.memoryAlarm()) {
       problems.add(

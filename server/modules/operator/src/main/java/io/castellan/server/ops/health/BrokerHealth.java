@@ -7,6 +7,7 @@ import io.castellan.server.ops.OpenApiDescription;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +24,10 @@ public record BrokerHealth(
     @OpenApiDescription("Needs Describe on the cluster") List<LogDir> logDirs,
     @OpenApiDescription(
             "Whether a broker that is down is still registered with the KRaft controller")
-        boolean fenced) {
+        boolean fenced,
+    @OpenApiDescription(
+            "Whether an unreachable broker has accepted the connection, and is only late")
+        boolean slow) {
   /** Whether a broker serves clients. */
   public enum Status {
     UP,
@@ -36,6 +40,11 @@ public record BrokerHealth(
   /** A log directory and the size of its volume, which Kafka reports since 3.3 (KIP-827). */
   public record LogDir(
       String path, boolean online, @Nullable Long totalBytes, @Nullable Long usableBytes) {
+    private static final long MIN_FREE_BYTES = 1 << 20;
+
+    boolean hasNoRoom() {
+      return usableBytes != null && usableBytes < MIN_FREE_BYTES;
+    }
 
     /**
      * Returns the percentage of the volume that is in use or reserved, or null if it is not known.
@@ -52,11 +61,13 @@ public record BrokerHealth(
    *
    * @param logDirs the log directories of the brokers that responded
    * @param failures the reason for each registered broker that did not respond
+   * @param slow those of them that were connected
    */
   static List<BrokerHealth> of(
       Metadata.Response metadata,
       Map<Integer, List<LogDir>> logDirs,
-      Map<Integer, String> failures) {
+      Map<Integer, String> failures,
+      Set<Integer> slow) {
     Map<Integer, Integer> leaders = new HashMap<>();
     Map<Integer, Integer> replicas = new HashMap<>();
     for (Metadata.Response.Topic topic : metadata.topics()) {
@@ -70,7 +81,8 @@ public record BrokerHealth(
         (id, count) ->
             brokers.put(
                 id,
-                new BrokerHealth(id, Status.DOWN, null, null, null, 0, count, List.of(), false)));
+                new BrokerHealth(
+                    id, Status.DOWN, null, null, null, 0, count, List.of(), false, false)));
     for (Metadata.Response.Broker broker : metadata.brokers()) {
       int id = broker.nodeId();
       brokers.put(
@@ -84,9 +96,18 @@ public record BrokerHealth(
               leaders.getOrDefault(id, 0),
               replicas.getOrDefault(id, 0),
               logDirs.getOrDefault(id, List.of()),
-              false));
+              false,
+              slow.contains(id)));
     }
     return List.copyOf(brokers.values());
+  }
+
+  /** Returns the ids of the brokers that are up. */
+  static List<Integer> responding(List<BrokerHealth> brokers) {
+    return brokers.stream()
+        .filter(broker -> broker.status == Status.UP)
+        .map(BrokerHealth::id)
+        .toList();
   }
 
   /** Marks the fenced brokers, and adds those that have no replicas. */
@@ -108,7 +129,8 @@ public record BrokerHealth(
                 0,
                 known == null ? 0 : known.replicas(),
                 List.of(),
-                true));
+                true,
+                false));
       }
     }
     return List.copyOf(byId.values());

@@ -10,8 +10,10 @@ import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.health.BrokerHealth.LogDir;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -27,13 +29,21 @@ final class BrokerReachabilityProbe {
    */
   static final int TIMEOUT_SECONDS = 4;
 
-  private BrokerReachabilityProbe() {}
+  private static final String NO_RESPONSE =
+      "The broker did not respond within " + TIMEOUT_SECONDS + " s.";
 
-  /**
-   * Probes the registered brokers in parallel. The result also lists unregistered brokers that have
-   * replicas, as down.
-   */
-  static List<BrokerHealth> probeAll(KafkaClusterClient kafka, Metadata.Response metadata) {
+  private final KafkaClusterClient kafka;
+  private final Set<Integer> probed = new HashSet<>();
+  private final Map<Integer, List<LogDir>> logDirs = new HashMap<>();
+  private final Map<Integer, String> failures = new HashMap<>();
+  private final Set<Integer> slow = new HashSet<>();
+
+  BrokerReachabilityProbe(KafkaClusterClient kafka) {
+    this.kafka = kafka;
+  }
+
+  /** Probes the registered brokers that are new to it, in parallel. Returns whether any were. */
+  boolean probe(Metadata.Response metadata) {
     KafkaCall<?, List<LogDir>> call =
         PartitionCalls.logDirs(List.of())
             .map(
@@ -41,22 +51,37 @@ final class BrokerReachabilityProbe {
                     response.results().stream().map(BrokerReachabilityProbe::logDir).toList());
     Map<Integer, CompletableFuture<List<LogDir>>> pending = new HashMap<>();
     for (Metadata.Response.Broker broker : metadata.brokers()) {
-      pending.put(broker.nodeId(), withTimeout(kafka.sendAsync(broker.nodeId(), call)));
+      if (probed.add(broker.nodeId())) {
+        pending.put(broker.nodeId(), kafka.sendAsync(broker.nodeId(), call));
+      }
     }
-    Map<Integer, List<LogDir>> logDirs = new HashMap<>();
-    Map<Integer, String> failures = new HashMap<>();
-    pending.forEach(
-        (brokerId, result) -> {
-          try {
-            logDirs.put(brokerId, ClusterClient.await(result));
-          } catch (OperationException e) {
-            // A managed service has responded that it lacks the API.
-            if (e.kind() != Kind.UNSUPPORTED) {
-              failures.put(brokerId, e.getMessage());
-            }
-          }
-        });
-    return BrokerHealth.of(metadata, logDirs, failures);
+    ClusterClient.await(
+        CompletableFuture.allOf(pending.values().toArray(CompletableFuture<?>[]::new))
+            .exceptionally(someFailure -> null)
+            .completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS));
+    pending.forEach(this::record);
+    return !pending.isEmpty();
+  }
+
+  private void record(int brokerId, CompletableFuture<List<LogDir>> result) {
+    if (!result.isDone()) {
+      slow.add(brokerId);
+      failures.put(brokerId, NO_RESPONSE);
+      return;
+    }
+    try {
+      logDirs.put(brokerId, ClusterClient.await(result));
+    } catch (OperationException e) {
+      // A managed service has responded that it lacks the API.
+      if (e.kind() != Kind.UNSUPPORTED) {
+        failures.put(brokerId, e.getMessage());
+      }
+    }
+  }
+
+  /** Returns the results. They also list unregistered brokers that have replicas, as down. */
+  List<BrokerHealth> brokers(Metadata.Response metadata) {
+    return BrokerHealth.of(metadata, logDirs, failures, slow);
   }
 
   /**
@@ -69,9 +94,7 @@ final class BrokerReachabilityProbe {
         failure ->
             request.isDone()
                 ? request
-                : CompletableFuture.failedFuture(
-                    OperationException.unavailable(
-                        "The broker did not respond within " + TIMEOUT_SECONDS + " s.")));
+                : CompletableFuture.failedFuture(OperationException.unavailable(NO_RESPONSE)));
   }
 
   private static LogDir logDir(DescribeLogDirs.Response.Result result) {

@@ -7,29 +7,36 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.health.QuorumView;
 import io.castellan.server.kafkaclient.KafkaCall;
-import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** The brokers of a cluster at one moment, and further questions to those that responded. */
 record BrokerSurvey(
-    KafkaClusterClient kafka, Metadata.Response metadata, List<BrokerHealth> brokers) {
+    KafkaClusterClient kafka,
+    Metadata.Response metadata,
+    List<BrokerHealth> brokers,
+    CrossCheck crossCheck) {
   private static final int POLL_MS = 250;
 
+  /** Returns the brokers that are up. The one with the most current metadata is last. */
   List<Integer> responding() {
-    return brokers.stream()
-        .filter(broker -> broker.status() == BrokerHealth.Status.UP)
-        .map(BrokerHealth::id)
+    return BrokerHealth.responding(brokers).stream()
+        .sorted(Comparator.comparing(id -> id == crossCheck.reference()))
         .toList();
+  }
+
+  /** Only a broker whose controller is one of the brokers supports UpdateMetadata. */
+  static boolean controllerIsBroker(KafkaClusterClient kafka) {
+    return !kafka.supports(ApiKey.DESCRIBE_QUORUM) || kafka.supports(ApiKey.UPDATE_METADATA);
   }
 
   boolean usesZooKeeper() {
@@ -59,29 +66,11 @@ record BrokerSurvey(
             .anyMatch(topic -> !topic.partitions().isEmpty());
   }
 
-  /** Throws if a broker has other metadata, as one does that is cut off from the controller. */
-  void requireAgreement() {
-    askAll(MetadataCalls.brokers())
-        .forEach(
-            (id, view) -> {
-              if (!Objects.equals(view.clusterId(), metadata.clusterId())) {
-                throw OperationException.unavailable(
-                    "The address of broker "
-                        + id
-                        + " leads to another cluster. Check its advertised.listeners.");
-              } else if (!ids(view).equals(ids(metadata))) {
-                throw OperationException.unavailable(
-                    "Broker %d lists the brokers %s, and another lists %s."
-                        .formatted(id, ids(view), ids(metadata)));
-              }
-            });
-  }
-
   /**
    * The metadata quorum, and those of its voters that have caught up since the question was asked.
    * The leader's record of one that has just died still looks recent.
    */
-  record Voters(List<Integer> all, List<Integer> caughtUp) {}
+  record Voters(int leader, List<Integer> all, List<Integer> caughtUp) {}
 
   Voters voters() throws InterruptedException {
     long askedMs = Clock.SYSTEM.monotonicMs();
@@ -103,7 +92,9 @@ record BrokerSurvey(
               .toList();
       if (caughtUp.size() == quorum.voters().size() || waitedMs >= QuorumView.MAX_VOTER_LAG_MS) {
         return new Voters(
-            quorum.voters().stream().map(QuorumHealth.Replica::id).toList(), caughtUp);
+            quorum.leaderId(),
+            quorum.voters().stream().map(QuorumHealth.Replica::id).toList(),
+            caughtUp);
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MS);
     }
@@ -111,9 +102,5 @@ record BrokerSurvey(
 
   private <T> Map<Integer, T> askAll(KafkaCall<?, T> call) {
     return kafka.cluster().sendToAll(responding(), id -> call);
-  }
-
-  private static List<Integer> ids(Metadata.Response view) {
-    return view.brokers().stream().map(Metadata.Response.Broker::nodeId).sorted().toList();
   }
 }

@@ -8,10 +8,12 @@ import static io.castellan.server.ops.health.ClusterProblemKind.LOG_DIR_OFFLINE;
 import static io.castellan.server.ops.health.ClusterProblemKind.NO_QUORUM;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.failure.OperationException.Kind;
+import io.castellan.server.health.PeerReports;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.client.ClusterAuthorizedOperations;
 import io.castellan.server.ops.client.ClusterConnectionConfig;
@@ -55,6 +57,8 @@ public final class ClusterHealthInspector implements AutoCloseable {
   private final StateUsageProbe stateProbe;
   private final HangingTransactionFinder transactions = new HangingTransactionFinder();
   private final MetadataQuorumProbe quorumProbe;
+  private final BrokerSurveyor surveyor = new BrokerSurveyor();
+  private final FencedBrokerProbe fencedProbe = new FencedBrokerProbe();
 
   /**
    * Whether the user has Describe permission on the cluster, as last reported by a broker. The
@@ -98,15 +102,17 @@ public final class ClusterHealthInspector implements AutoCloseable {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
     if (kafka == null) {
       List<StateUsage> usages = new ArrayList<>(stateProbe.local());
-      EnsembleHealth ensemble = inspectZooKeeper(usages, skipped);
-      return new ClusterHealthSnapshot(null, null, ensemble, usages, true, skipped);
+      List<PeerReports> voters = new ArrayList<>();
+      EnsembleHealth ensemble = inspectZooKeeper(usages, voters, skipped);
+      return new ClusterHealthSnapshot(
+          null, null, ensemble, PeerReports.merge(voters), usages, true, skipped);
     }
     try {
       Metadata.Response metadata = kafka.allMetadata();
       if (restrictsAccess) {
         mayDescribeCluster = mayDescribe(kafka);
       }
-      return withKafka(kafka, metadata, mayDescribeCluster);
+      return withKafka(surveyor.survey(kafka, metadata, mayDescribeCluster), mayDescribeCluster);
     } catch (OperationException e) {
       if (e.kind() == Kind.UNAUTHENTICATED && requiresLogin) {
         throw e;
@@ -139,7 +145,8 @@ public final class ClusterHealthInspector implements AutoCloseable {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
     EnumSet<ClusterProblemKind> unknown = EnumSet.complementOf(EnumSet.of(KAFKA_UNREACHABLE));
     List<StateUsage> usages = new ArrayList<>(mayDescribeCluster ? stateProbe.local() : List.of());
-    EnsembleHealth ensemble = mayDescribeCluster ? inspectZooKeeper(usages, skipped) : null;
+    List<PeerReports> voters = new ArrayList<>();
+    EnsembleHealth ensemble = mayDescribeCluster ? inspectZooKeeper(usages, voters, skipped) : null;
     if (ensemble != null) {
       unknown.removeAll(List.of(NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
     } else if (zooKeeper != null && !mayDescribeCluster) {
@@ -155,41 +162,49 @@ public final class ClusterHealthInspector implements AutoCloseable {
         null,
         localReason == null ? failure : failure + " This node is not ready: " + localReason + ".",
         ensemble,
+        PeerReports.merge(voters),
         usages,
         mayDescribeCluster,
         skipped);
   }
 
-  private ClusterHealthSnapshot withKafka(
-      KafkaClusterClient kafka, Metadata.Response metadata, boolean mayDescribe) {
-    List<SkippedHealthCheck> skipped = new ArrayList<>();
-    List<BrokerHealth> brokers = BrokerReachabilityProbe.probeAll(kafka, metadata);
-    List<Integer> reachable =
-        brokers.stream()
-            .filter(broker -> broker.status() == BrokerHealth.Status.UP)
-            .map(BrokerHealth::id)
-            .toList();
+  private ClusterHealthSnapshot withKafka(BrokerSurvey survey, boolean mayDescribe) {
+    KafkaClusterClient kafka = survey.kafka();
+    Metadata.Response metadata = survey.metadata();
+    CrossCheck crossCheck = survey.crossCheck();
+    List<SkippedHealthCheck> skipped = new ArrayList<>(crossCheck.failures());
+    List<BrokerHealth> brokers = survey.brokers();
+    List<Integer> reachable = survey.responding();
+    List<PeerReports> voters = new ArrayList<>(List.of(crossCheck.voters()));
     EnsembleHealth ensemble = null;
+    PeerReports cutOff = PeerReports.NONE;
     List<HangingTransaction> hanging = List.of();
     List<StateUsage> usages = new ArrayList<>();
     if (mayDescribe) {
       usages.addAll(stateProbe.local());
-      ensemble = inspectEnsemble(kafka, reachable, usages, skipped);
+      ensemble = inspectEnsemble(kafka, reachable, usages, voters, skipped);
       if (ensemble != null
           && ensemble.type() == EnsembleHealth.Type.KRAFT
           && ensemble.hasQuorum()) {
-        brokers =
-            BrokerHealth.withFenced(
-                brokers,
-                Objects.requireNonNullElse(MetadataQuorumProbe.fencedBrokers(kafka), List.of()));
+        List<DescribeCluster.Response.Broker> fenced = fencedBrokers(kafka);
+        brokers = BrokerHealth.withFenced(brokers, fenced);
+        cutOff = fencedProbe.cutOff(kafka.cluster(), metadata, fenced, () -> fencedBrokers(kafka));
       }
       hanging = transactions.find(kafka, metadata, reachable, skipped);
       noteUncheckedLogDirs(brokers, skipped);
+      if (crossCheck.failures().isEmpty()) {
+        NetworkProblems.noteUncheckedLinks(
+            crossCheck,
+            reachable,
+            BrokerSurvey.controllerIsBroker(kafka) ? null : ensemble,
+            skipped);
+      }
     } else {
       skipped.add(
           new SkippedHealthCheck(
-              "Disks, heaps, the ensemble and transactions",
+              "Disks, heaps, links, the ensemble and transactions",
               NEEDS_DESCRIBE,
+              ClusterProblemKind.LINK_DOWN,
               ClusterProblemKind.STATE_FILLING,
               ClusterProblemKind.TIERED_STORAGE_FAILING,
               LOG_DIR_FILLING,
@@ -209,11 +224,18 @@ public final class ClusterHealthInspector implements AutoCloseable {
             metadata,
             controllerId(kafka, metadata, ensemble),
             brokers,
-            MinIsrLookup.fetch(kafka, metadata, skipped),
+            crossCheck,
+            cutOff,
+            MinIsrLookup.fetch(survey, skipped),
             hanging,
             lags.fetch(kafka, metadata, skipped),
             tiering == null ? Map.of() : Map.of(servers.nodeName(), tiering));
-    return new ClusterHealthSnapshot(state, null, ensemble, usages, mayDescribe, skipped);
+    return new ClusterHealthSnapshot(
+        state, null, ensemble, PeerReports.merge(voters), usages, mayDescribe, skipped);
+  }
+
+  private static List<DescribeCluster.Response.Broker> fencedBrokers(KafkaClusterClient kafka) {
+    return Objects.requireNonNullElse(MetadataQuorumProbe.fencedBrokers(kafka), List.of());
   }
 
   /**
@@ -251,9 +273,10 @@ public final class ClusterHealthInspector implements AutoCloseable {
       KafkaClusterClient kafka,
       List<Integer> reachable,
       List<StateUsage> usages,
+      List<PeerReports> voters,
       List<SkippedHealthCheck> skipped) {
     if (zooKeeper != null) {
-      return inspectZooKeeper(usages, skipped);
+      return inspectZooKeeper(usages, voters, skipped);
     }
     try {
       EnsembleHealth quorum = EnsembleHealth.of(quorumProbe.describe(kafka, reachable));
@@ -280,7 +303,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
   }
 
   private @Nullable EnsembleHealth inspectZooKeeper(
-      List<StateUsage> usages, List<SkippedHealthCheck> skipped) {
+      List<StateUsage> usages, List<PeerReports> voters, List<SkippedHealthCheck> skipped) {
     if (zooKeeper == null) {
       return null;
     }
@@ -297,6 +320,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
                 ENSEMBLE_MEMBER_DOWN));
       }
       usages.addAll(stateProbe.remote(zooKeeper, status.members(), skipped));
+      voters.addAll(EnsembleLinkProbe.fetch(zooKeeper, status.members(), skipped).values());
       return EnsembleHealth.of(status);
     } catch (OperationException e) {
       skipped.add(

@@ -1,6 +1,7 @@
 package io.castellan.server.ops.health;
 
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.health.PeerReports;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param kafka null if the console has no Kafka cluster, or if no broker responded
  * @param kafkaFailure why no broker responded, or null
  * @param ensemble null if the ensemble is not known or the user may not see it
+ * @param voterReports of the ensemble's members
  * @param state the nodes whose state budget is known
  * @param mayDescribeCluster whether the user has Describe permission on the cluster
  */
@@ -18,6 +20,7 @@ public record ClusterHealthSnapshot(
     @Nullable KafkaState kafka,
     @Nullable String kafkaFailure,
     @Nullable EnsembleHealth ensemble,
+    PeerReports voterReports,
     List<StateUsage> state,
     boolean mayDescribeCluster,
     List<SkippedHealthCheck> skipped) {
@@ -26,6 +29,7 @@ public record ClusterHealthSnapshot(
    * The state of a Kafka cluster.
    *
    * @param controllerId the active controller; null if there is none or the user cannot find out
+   * @param cutOff the fenced brokers that are running, but do not reach the controller
    * @param minIsr the {@code min.insync.replicas} of the topics that have under-replicated
    *     partitions
    * @param lags null if lag is not known
@@ -35,7 +39,9 @@ public record ClusterHealthSnapshot(
       Metadata.Response metadata,
       @Nullable Integer controllerId,
       List<BrokerHealth> brokers,
-      Map<String, Integer> minIsr,
+      CrossCheck crossCheck,
+      PeerReports cutOff,
+      MinIsrValues minIsr,
       List<HangingTransaction> hangingTransactions,
       @Nullable List<SampledGroupLag> lags,
       Map<String, String> tieringProblems) {

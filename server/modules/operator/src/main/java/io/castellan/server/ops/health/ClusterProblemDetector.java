@@ -8,9 +8,11 @@ import static io.castellan.server.text.NumberAndTimeFormatter.duration;
 import static io.castellan.server.text.NumberAndTimeFormatter.number;
 
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.health.PeerReport;
 import io.castellan.server.health.StopRule;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
+import io.castellan.server.ops.client.EnsembleMember;
 import io.castellan.server.ops.client.PartitionHealth;
 import io.castellan.server.ops.health.AffectedResource.ResourceKind;
 import io.castellan.server.ops.health.ClusterHealthSnapshot.KafkaState;
@@ -23,10 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the problems in a snapshot of a cluster. It does no I/O and reads no clock. */
@@ -61,7 +61,7 @@ public final class ClusterProblemDetector {
   public static List<ClusterProblem> detect(ClusterHealthSnapshot snapshot) {
     ClusterProblemDetector detector = new ClusterProblemDetector();
     if (snapshot.ensemble() != null) {
-      detector.checkEnsemble(snapshot.ensemble());
+      detector.checkEnsemble(snapshot.ensemble(), snapshot);
     }
     if (snapshot.kafkaFailure() != null) {
       detector.reportKafkaUnreachable(snapshot.kafkaFailure());
@@ -69,13 +69,15 @@ public final class ClusterProblemDetector {
     if (snapshot.kafka() != null) {
       detector.checkKafka(snapshot.kafka());
     }
+    detector.checkVoterDisks(snapshot);
     snapshot.state().forEach(detector::checkState);
+    detector.problems.addAll(NetworkProblems.detect(snapshot));
     return detector.problems.stream()
         .sorted(Comparator.comparing(ClusterProblem::severity).thenComparing(ClusterProblem::kind))
         .toList();
   }
 
-  private void checkEnsemble(EnsembleHealth ensemble) {
+  private void checkEnsemble(EnsembleHealth ensemble, ClusterHealthSnapshot snapshot) {
     boolean isZooKeeper = ensemble.type() == EnsembleHealth.Type.ZOOKEEPER;
     List<AffectedResource> resources =
         List.of(
@@ -96,7 +98,18 @@ public final class ClusterProblemDetector {
       return;
     }
     for (EnsembleHealth.Member member : ensemble.members()) {
-      if (!member.role().isServing()) {
+      if (!member.role().isServing()
+          && !isZooKeeper
+          && isCutOff(member.id(), ensemble.leaderId(), snapshot)) {
+        new Report(ClusterProblemKind.ENSEMBLE_MEMBER_DOWN, member.name(), WARNING)
+            .summary("Voter " + member.name() + " is running, but is cut off from the leader")
+            .impact("The others have a quorum, but tolerate fewer failures.")
+            .remedy(
+                "Check the network between it and voter "
+                    + ensemble.leaderId()
+                    + ". It rejoins by itself, so do not restart it, or another member meanwhile.")
+            .affects(resources);
+      } else if (!member.role().isServing()) {
         new Report(ClusterProblemKind.ENSEMBLE_MEMBER_DOWN, member.name(), WARNING)
             .summary((isZooKeeper ? "ZooKeeper server " : "Voter ") + member.name() + " is down")
             .impact(
@@ -104,7 +117,7 @@ public final class ClusterProblemDetector {
                     + member.failure()
                     + "). The others have a quorum, but tolerate fewer failures.")
             .remedy(
-                "Start the server. If it is running, its log says why it cannot join the leader."
+                memberRemedy(member, isZooKeeper)
                     + " Do not restart another member until it is back.")
             .affects(resources);
       } else if (member.recordsBehind() != null) {
@@ -122,6 +135,49 @@ public final class ClusterProblemDetector {
             .affects(resources);
       }
     }
+  }
+
+  /** A voter that responds may just have started, so that alone proves nothing. */
+  private static boolean isCutOff(
+      @Nullable Long voter, @Nullable Long leader, ClusterHealthSnapshot snapshot) {
+    KafkaState kafka = snapshot.kafka();
+    return voter != null
+        && leader != null
+        && (!snapshot.voterReports().reachesVoter(voter, leader)
+            || (kafka != null && kafka.cutOff().has(voter)));
+  }
+
+  /** A controller that is also a broker has reported its fault as the broker. */
+  private void checkVoterDisks(ClusterHealthSnapshot snapshot) {
+    KafkaState kafka = snapshot.kafka();
+    List<PeerReport> faulty =
+        snapshot.voterReports().all().stream().filter(voter -> !voter.fault().isEmpty()).toList();
+    boolean losesQuorum = 2 * faulty.size() >= snapshot.voterReports().all().size();
+    for (PeerReport voter : faulty) {
+      if (kafka == null || !kafka.crossCheck().brokers().has(voter.id())) {
+        new Report(
+                ClusterProblemKind.LOG_DIR_OFFLINE,
+                Long.toString(voter.id()),
+                losesQuorum ? CRITICAL : WARNING)
+            .summary("Controller " + voter.id() + " cannot write to its disk")
+            .impact(
+                "It reports that "
+                    + voter.fault()
+                    + ". The metadata can change only while a majority of the controllers can write.")
+            .remedy(
+                "Free space on that disk, or enlarge it. Do not stop another controller meanwhile.")
+            .affects(List.of(new AffectedResource(ResourceKind.QUORUM, "")));
+      }
+    }
+  }
+
+  private static String memberRemedy(EnsembleHealth.Member member, boolean isZooKeeper) {
+    if (member.role() != EnsembleMember.Role.UNKNOWN) {
+      return "The server is running, and its log says why it cannot join the leader. Check the network between them.";
+    }
+    return isZooKeeper
+        ? "Start the server. If it is running, it is overloaded, or its client port cannot be reached from here."
+        : "Start the server. If it is running, its log says why it cannot join the leader.";
   }
 
   private void checkState(StateUsage usage) {
@@ -212,8 +268,8 @@ public final class ClusterProblemDetector {
     }
     Set<Integer> neededBrokers = checkPartitions(kafka);
     for (BrokerHealth broker : kafka.brokers()) {
-      checkBroker(broker, neededBrokers.contains(broker.id()));
-      broker.logDirs().forEach(directory -> checkLogDir(broker, directory));
+      checkBroker(broker, neededBrokers.contains(broker.id()), kafka);
+      checkDisks(broker, kafka);
     }
     kafka.tieringProblems().forEach(this::reportTiering);
     checkInternalTopics(kafka);
@@ -237,9 +293,13 @@ public final class ClusterProblemDetector {
    */
   private Set<Integer> checkPartitions(KafkaState kafka) {
     AffectedPartitions offline = new AffectedPartitions();
+    boolean hasOnlyReplica = false;
+    boolean hasOtherReplicas = false;
     AffectedPartitions underMinIsr = new AffectedPartitions();
     AffectedPartitions underReplicated = new AffectedPartitions();
     AffectedPartitions withoutSpare = new AffectedPartitions();
+    var blockedCauses = new LagCauses(kafka);
+    var lagCauses = new LagCauses(kafka);
     for (Metadata.Response.Topic topic : kafka.metadata().topics()) {
       String name = String.valueOf(topic.name());
       for (Metadata.Response.Partition partition : topic.partitions()) {
@@ -248,12 +308,14 @@ public final class ClusterProblemDetector {
           // Only a replica of the last ISR can become the leader without losing records.
           List<Integer> isr = partition.isrNodes();
           offline.add(name, isr.isEmpty() ? partition.replicaNodes() : isr);
+          hasOnlyReplica |= partition.replicaNodes().size() == 1;
+          hasOtherReplicas |= partition.replicaNodes().size() > 1;
         } else if (health == PartitionHealth.UNDER_REPLICATED) {
           List<Integer> outOfSync = new ArrayList<>(partition.replicaNodes());
           outOfSync.removeAll(partition.isrNodes());
-          underReplicated.add(name, outOfSync);
+          underReplicated.add(name, lagCauses.explain(partition.leaderId(), outOfSync));
           List<Integer> isr = partition.isrNodes();
-          int minIsr = kafka.minIsr().getOrDefault(name, 1);
+          int minIsr = kafka.minIsr().of(name, partition.leaderId());
           withoutSpare.add(
               name,
               isr.stream()
@@ -263,7 +325,7 @@ public final class ClusterProblemDetector {
                               .isSafe())
                   .toList());
           if (isr.size() < minIsr) {
-            underMinIsr.add(name, outOfSync);
+            underMinIsr.add(name, blockedCauses.explain(partition.leaderId(), outOfSync));
           }
         }
       }
@@ -273,11 +335,13 @@ public final class ClusterProblemDetector {
           .summary(offline.subject("has", "have") + " no leader")
           .impact("Clients can neither produce to nor consume from such a partition.")
           .remedy(
-              "Bring back the replicas on "
-                  + offline.brokerNames()
-                  + ". If their data is lost, an unclean leader election"
-                  + " (kafka-leader-election.sh --election-type unclean) lets an out-of-sync"
-                  + " replica lead, which loses the records that it lacks.")
+              bringBack(offline, kafka, "its log says why they are offline, such as a missing disk")
+                  + (hasOtherReplicas
+                      ? " If their data is lost, an unclean leader election (kafka-leader-election.sh --election-type unclean) lets a running out-of-sync replica lead, which loses the records that it lacks."
+                      : "")
+                  + (hasOnlyReplica
+                      ? " A partition with one replica has no other copy. If its disk is gone for good, run the broker on an empty one; castellan accept-loss on that machine then lets the partition start empty, which loses its records."
+                      : ""))
           .affects(offline.resources());
     }
     if (underMinIsr.total > 0) {
@@ -285,9 +349,14 @@ public final class ClusterProblemDetector {
           .summary(underMinIsr.subject("has", "have") + " too few in-sync replicas")
           .impact("The ISR is smaller than min.insync.replicas, so producers with acks=all fail.")
           .remedy(
-              "Bring back the replicas on "
-                  + underMinIsr.brokerNames()
-                  + ". To accept writes with less durability meanwhile, lower the topic's min.insync.replicas with castellan topic alter.")
+              blockedCauses.remedy(
+                      underMinIsr.brokers.isEmpty()
+                          ? ""
+                          : bringBack(
+                              underMinIsr, kafka, "check its disk and its network to the leaders"))
+                  + (blockedCauses.anyLeaderCanWrite()
+                      ? " To accept writes with less durability meanwhile, lower the topic's min.insync.replicas with castellan topic alter."
+                      : ""))
           .affects(underMinIsr.resources());
     }
     if (underReplicated.total > 0) {
@@ -301,15 +370,30 @@ public final class ClusterProblemDetector {
                           + withoutSpare.brokerNames()
                           + ", which must not be stopped now."))
           .remedy(
-              "Check "
-                  + underReplicated.brokerNames()
-                  + ". Replicas catch up by themselves after a restart or a reassignment. If they"
-                  + " do not, look at the disk, the network and any replication throttle.")
+              lagCauses.remedy(
+                  underReplicated.brokers.isEmpty()
+                      ? ""
+                      : "Check "
+                          + underReplicated.brokerNames()
+                          + ". Replicas catch up by themselves after a restart or a reassignment. If they"
+                          + " do not, look at the disk, the network and any replication throttle."))
           .affects(underReplicated.resources());
     }
     Set<Integer> needed = new HashSet<>(offline.brokers);
     needed.addAll(underMinIsr.brokers);
     return needed;
+  }
+
+  /** Starting a broker is no advice for one that is running. */
+  private static String bringBack(AffectedPartitions affected, KafkaState kafka, String ifRunning) {
+    return "Bring back the replicas on "
+        + affected.brokerNames()
+        + "."
+        + BrokerHealth.responding(kafka.brokers()).stream()
+            .filter(affected.brokers::contains)
+            .findFirst()
+            .map(id -> " Broker " + id + " is running, so " + ifRunning + ".")
+            .orElse("");
   }
 
   private void reportTiering(String node, String cause) {
@@ -351,9 +435,27 @@ public final class ClusterProblemDetector {
     }
   }
 
-  private void checkBroker(BrokerHealth broker, boolean isNeededForWrites) {
+  private void checkBroker(BrokerHealth broker, boolean isNeededForWrites, KafkaState kafka) {
     String id = Integer.toString(broker.id());
-    if (broker.fenced()) {
+    List<AffectedResource> ifFenced =
+        broker.replicas() > 0
+            ? resources(broker)
+            : List.of(new AffectedResource(ResourceKind.QUORUM, ""));
+    if (broker.fenced() && kafka.cutOff().has(broker.id())) {
+      Integer controller = kafka.controllerId();
+      new Report(ClusterProblemKind.BROKER_DOWN, id, isNeededForWrites ? CRITICAL : WARNING)
+          .summary("Broker " + id + " is running, but is cut off from the controller")
+          .impact(
+              "It holds "
+                  + count(broker.replicas(), "replica")
+                  + ", but is fenced, and may give old metadata to clients."
+                  + (controller == null || kafka.cutOff().reachesVoter(broker.id(), controller)
+                      ? ""
+                      : " It cannot connect to controller " + controller + "."))
+          .remedy(
+              "Check the network between this broker and the controllers, and its log. Do not restart it: it rejoins by itself when it reaches the controller.")
+          .affects(ifFenced);
+    } else if (broker.fenced()) {
       new Report(ClusterProblemKind.BROKER_DOWN, id, isNeededForWrites ? CRITICAL : WARNING)
           .summary("Broker " + id + " is down")
           .impact(
@@ -362,10 +464,7 @@ public final class ClusterProblemDetector {
                   + ", but is fenced: it has stopped, is still starting, or does not reach the controller.")
           .remedy(
               "Start the broker; if it is running, its log says what it waits for. If it is gone for good, reassign its replicas, and remove it with kafka-cluster.sh unregister. Records that only it had are then lost.")
-          .affects(
-              broker.replicas() > 0
-                  ? resources(broker)
-                  : List.of(new AffectedResource(ResourceKind.QUORUM, "")));
+          .affects(ifFenced);
     } else if (broker.status() == BrokerHealth.Status.DOWN) {
       new Report(ClusterProblemKind.BROKER_DOWN, id, isNeededForWrites ? CRITICAL : WARNING)
           .summary("Broker " + id + " is down")
@@ -374,22 +473,73 @@ public final class ClusterProblemDetector {
                   + count(broker.replicas(), "replica")
                   + ", but is not registered with the cluster.")
           .remedy(
-              "Start the broker; the end of its log says why it stopped. If it is gone for good,"
+              "Start the broker; the end of its log says why it stopped. If it is running, check that it reaches ZooKeeper or the controllers. If it is gone for good,"
                   + " start a new broker with the same id, or reassign its replicas. Records that only it had are then lost.")
+          .affects(resources(broker));
+    } else if (broker.slow()) {
+      new Report(ClusterProblemKind.BROKER_UNREACHABLE, id, WARNING)
+          .summary("Broker " + id + " is slow to respond")
+          .impact(broker.failure() + " It is still registered, so its clients wait for it too.")
+          .remedy(
+              "Check the broker's CPU, disks, garbage collection and network. If it is frozen, the"
+                  + " others take over its partitions when its session expires.")
           .affects(resources(broker));
     } else if (broker.status() == BrokerHealth.Status.UNREACHABLE) {
       new Report(ClusterProblemKind.BROKER_UNREACHABLE, id, CRITICAL)
           .summary("Broker " + id + " is unreachable at its advertised address " + broker.address())
           .impact(broker.failure() + " Clients are sent to the same address.")
           .remedy(
-              "Set the broker's advertised.listeners to an address that clients can reach, and"
-                  + " check DNS and firewalls. A broker that has just crashed also looks like this"
-                  + " until its session expires.")
+              "A broker that has just crashed or lost its network looks like this until its session"
+                  + " expires. If this lasts, check DNS and firewalls, and set the broker's"
+                  + " advertised.listeners to an address that clients can reach.")
           .affects(resources(broker));
     }
   }
 
-  private void checkLogDir(BrokerHealth broker, BrokerHealth.LogDir directory) {
+  /**
+   * A disk that hangs, or is over a quota, looks well in DescribeLogDirs. A full one is reported as
+   * the broker's fault and not as filling, because an operator who ignores filling disks still
+   * expects writes to work.
+   */
+  private void checkDisks(BrokerHealth broker, KafkaState kafka) {
+    String fault = kafka.crossCheck().brokers().get(broker.id()).fault();
+    boolean canMove =
+        kafka.brokers().stream().anyMatch(other -> other.id() != broker.id() && mayHaveRoom(other));
+    long full = broker.logDirs().stream().filter(BrokerHealth.LogDir::hasNoRoom).count();
+    boolean isFull = full > 0;
+    // A report has room for one fault, so several full directories are also listed one by one.
+    broker.logDirs().stream()
+        .filter(directory -> fault.isEmpty() || full > 1 || !directory.hasNoRoom())
+        .forEach(directory -> checkLogDir(broker, directory, canMove));
+    if (!fault.isEmpty()) {
+      new Report(ClusterProblemKind.LOG_DIR_OFFLINE, Integer.toString(broker.id()), CRITICAL)
+          .summary("Broker " + broker.id() + " cannot write to a disk")
+          .impact("It reports that " + fault + ". Writes that depend on its replicas there fail.")
+          .remedy(
+              (isFull
+                      ? spaceRemedy(canMove)
+                      : "Check that disk, its free space, its quota and its inodes; the broker's log has the details.")
+                  + " The broker goes on by itself when the disk works again.")
+          .affects(resources(broker));
+    }
+  }
+
+  private static boolean mayHaveRoom(BrokerHealth broker) {
+    return broker.logDirs().isEmpty()
+        || broker.logDirs().stream()
+            .filter(BrokerHealth.LogDir::online)
+            .anyMatch(
+                directory ->
+                    Objects.requireNonNullElse(directory.usedPercent(), 0) < DISK_WARNING_PERCENT);
+  }
+
+  private static String spaceRemedy(boolean canMove) {
+    return "Enlarge the volume"
+        + (canMove ? ", or move replicas to brokers with more room with castellan rebalance" : "")
+        + ". A lower retention.ms or retention.bytes (castellan topic alter) also frees space, but deletes the oldest records, read or not.";
+  }
+
+  private void checkLogDir(BrokerHealth broker, BrokerHealth.LogDir directory, boolean canMove) {
     String subject = broker.id() + ":" + directory.path();
     Integer used = directory.usedPercent();
     if (!directory.online()) {
@@ -409,9 +559,10 @@ public final class ClusterProblemDetector {
               directory.path()
                   + " has "
                   + bytes(directory.usableBytes())
-                  + " left. Produce requests fail once it is full.")
-          .remedy(
-              "Enlarge the volume, or move replicas to other brokers with castellan rebalance. A lower retention.ms or retention.bytes (castellan topic alter) also frees space, but deletes the oldest records, read or not.")
+                  + (directory.hasNoRoom()
+                      ? " left, so its replicas cannot take writes."
+                      : " left. Produce requests fail once it is full."))
+          .remedy(spaceRemedy(canMove))
           .affects(resources(broker));
     }
   }
@@ -440,15 +591,7 @@ public final class ClusterProblemDetector {
                 + (hanging.size() == 1
                     ? "the transaction:"
                     : "the first, and come back for the next:"))
-        .command(
-            "kafka-transactions.sh --bootstrap-server "
-                + kafka.bootstrapServer()
-                + " abort --topic "
-                + first.partition().topic()
-                + " --partition "
-                + first.partition().partition()
-                + " --start-offset "
-                + first.startOffset())
+        .command(first.abortCommand() + " --bootstrap-server " + kafka.bootstrapServer())
         .affects(
             hanging.stream()
                 .map(HangingTransaction::partition)
@@ -497,7 +640,7 @@ public final class ClusterProblemDetector {
    */
   private static final class AffectedPartitions {
     private final Map<String, Integer> countByTopic = new TreeMap<>();
-    private final SortedSet<Integer> brokers = new TreeSet<>();
+    private final Set<Integer> brokers = new TreeSet<>();
     private int total;
 
     void add(String topic, Collection<Integer> missingBrokers) {
@@ -511,8 +654,7 @@ public final class ClusterProblemDetector {
     }
 
     String brokerNames() {
-      return (brokers.size() == 1 ? "broker " : "brokers ")
-          + brokers.stream().map(String::valueOf).collect(Collectors.joining(", "));
+      return NetworkProblems.names("broker", brokers);
     }
 
     /** Returns the affected topics, sorted by descending number of affected partitions. */

@@ -5,10 +5,12 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.config.HostPort;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.failure.OperationException;
+import io.castellan.server.health.PeerReports;
 import io.castellan.server.health.StopRule;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.ops.LocalServerStatusProvider;
@@ -25,8 +27,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -34,10 +39,12 @@ import org.jspecify.annotations.Nullable;
  * The ZooKeeper ensemble that the user has named, or else the one in the brokers' config.
  *
  * @param membership null for a standalone server, and if it cannot be read
+ * @param reports by the servers' client addresses
  */
 record EnsembleSurvey(
     EnsembleStatus status,
     @Nullable Membership membership,
+    Map<HostPort, PeerReports> reports,
     List<StateUsage> state,
     List<SkippedHealthCheck> skipped) {
   private static final String REMEDY =
@@ -108,7 +115,9 @@ record EnsembleSurvey(
       List<StateUsage> state =
           new StateUsageProbe(LocalServerStatusProvider.NONE)
               .remote(session, status.members(), skipped);
-      return new EnsembleSurvey(status, parse(members), state, skipped);
+      Map<HostPort, PeerReports> reports =
+          EnsembleLinkProbe.fetch(session, status.members(), skipped);
+      return new EnsembleSurvey(status, parse(members), reports, state, skipped);
     }
   }
 
@@ -193,10 +202,50 @@ record EnsembleSurvey(
         id != null
             && members.stream()
                 .anyMatch(member -> id.equals(member.id()) && !member.role().isServing());
-    return StopRule.majority(
-        isDown ? voters.size() - 1 : 0,
-        voters,
-        voters.stream().limit(1 + count(EnsembleMember.Role.FOLLOWER)).toList());
+    StopVerdict counted =
+        StopRule.majority(
+            isDown ? voters.size() - 1 : 0,
+            voters,
+            voters.stream().limit(1 + count(EnsembleMember.Role.FOLLOWER)).toList());
+    StopVerdict verdict = counted.isSafe() ? checkLinks(id, membership.voters()) : counted;
+    return verdict.equals(StopVerdict.LINKS_UNCHECKED)
+            && skipped.stream().anyMatch(gap -> gap.reason().equals(EnsembleLinkProbe.NEEDS_LINK))
+        ? StopVerdict.unchecked(
+            "whether the other ZooKeeper servers reach each other, because link is not in their 4lw.commands.whitelist")
+        : verdict;
+  }
+
+  private StopVerdict checkLinks(@Nullable Long id, Collection<Long> voters) {
+    for (SkippedHealthCheck gap : skipped) {
+      if (gap.kinds().contains(ClusterProblemKind.LINK_DOWN)) {
+        return StopVerdict.unknown(gap.what() + " are not known. " + gap.reason());
+      }
+    }
+    Set<Long> serving = new TreeSet<>();
+    long leader = -1;
+    for (EnsembleMember member : status.members()) {
+      if (member.role() == EnsembleMember.Role.LEADER
+          || member.role() == EnsembleMember.Role.FOLLOWER) {
+        Long server =
+            reports.getOrDefault(member.address(), PeerReports.NONE).byId().keySet().stream()
+                .findAny()
+                .orElse(member.id());
+        if (server == null) {
+          return StopVerdict.LINKS_UNCHECKED;
+        }
+        serving.add(server);
+        leader = member.role() == EnsembleMember.Role.LEADER ? server : leader;
+      }
+    }
+    StopVerdict verdict = StopVerdict.SAFE;
+    for (long stopped : id == null ? serving : Set.of(id)) {
+      verdict = verdict.and(StopRule.majority(stopped, leader, voters, serving, allReports()));
+    }
+    return verdict;
+  }
+
+  PeerReports allReports() {
+    return PeerReports.merge(reports.values());
   }
 
   private long count(EnsembleMember.Role role) {

@@ -6,6 +6,7 @@ import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.ops.AmqpLoginException;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.Visibility;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -74,7 +75,7 @@ public final class HealthCheck {
       return;
     }
     add(snapshot);
-    var brokers = new BrokerSurvey(kafka, state.metadata(), state.brokers());
+    var brokers = new BrokerSurvey(kafka, state.metadata(), state.brokers(), state.crossCheck());
     survey = brokers;
     try {
       boolean isManaged = !kafka.supports(ApiKey.DESCRIBE_LOG_DIRS);
@@ -92,7 +93,6 @@ public final class HealthCheck {
         notes.add(
             "The brokers also hold AMQP's queues. Name a management API with --amqp to check them.");
       }
-      brokers.requireAgreement();
       if (ensemble != null && ensemble.hasQuorum()) {
         checkVoters(brokers.voters());
       }
@@ -150,7 +150,13 @@ public final class HealthCheck {
       EnsembleSurvey found = EnsembleSurvey.fetch(target, usesZooKeeper ? survey : null);
       add(
           new ClusterHealthSnapshot(
-              null, null, EnsembleHealth.of(found.status()), found.state(), true, found.skipped()));
+              null,
+              null,
+              EnsembleHealth.of(found.status()),
+              found.allReports(),
+              found.state(),
+              true,
+              found.skipped()));
     } catch (OperationException e) {
       gaps.add(new SkippedHealthCheck("ZooKeeper", e.getMessage()));
     }
@@ -196,7 +202,10 @@ public final class HealthCheck {
     for (SkippedHealthCheck skipped : snapshot.skipped()) {
       switch (skipped.reason()) {
         case ClusterHealthInspector.NEEDS_ZOOKEEPER -> {} // See checkZooKeeper.
-        case ClusterHealthInspector.NEEDS_NEWER_BROKER, StateUsageProbe.NEEDS_MNTR ->
+        case ClusterHealthInspector.NEEDS_NEWER_BROKER,
+            StateUsageProbe.NEEDS_MNTR,
+            EnsembleLinkProbe.NEEDS_LINK,
+            NetworkProblems.NEEDS_REPORTS ->
             notes.add(skipped.what() + " is not known. " + skipped.reason());
         default ->
             gaps.add(

@@ -3,6 +3,7 @@ package io.castellan.server.ops.health;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.DescribeCluster;
+import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OpenApiDescription;
@@ -36,11 +37,10 @@ public record KraftStatus(
     // These come first, because a DescribeQuorum without a leader holds up its connection.
     ApiVersions.Response versions = kafka.apiVersions();
     List<DescribeCluster.Response.Broker> fenced = MetadataQuorumProbe.fencedBrokers(kafka);
-    List<Integer> reachable =
-        BrokerReachabilityProbe.probeAll(kafka, kafka.metadata(List.of())).stream()
-            .filter(broker -> broker.status() == BrokerHealth.Status.UP)
-            .map(BrokerHealth::id)
-            .toList();
+    Metadata.Response metadata = kafka.metadata(List.of());
+    var reachability = new BrokerReachabilityProbe(kafka);
+    reachability.probe(metadata);
+    List<Integer> reachable = BrokerHealth.responding(reachability.brokers(metadata));
     return new KraftStatus(
         probe.describe(kafka, reachable),
         fenced == null
@@ -56,7 +56,7 @@ public record KraftStatus(
         features(versions));
   }
 
-  private static List<Feature> features(ApiVersions.Response versions) {
+  static List<Feature> features(ApiVersions.Response versions) {
     Map<String, Integer> levels = new HashMap<>();
     versions
         .finalizedFeatures()

@@ -44,7 +44,7 @@ final class MetadataQuorumProbe {
   /**
    * Returns the state of the KRaft metadata quorum, or null if it has no leader.
    *
-   * @param reachable the ids of brokers that are known to respond
+   * @param reachable the ids of brokers that are known to respond, of which the last is asked
    * @throws OperationException if the state is not known; its HTTP status is 501 if the cluster
    *     runs in ZooKeeper mode
    */

@@ -5,12 +5,15 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.health.StopRule;
+import io.castellan.server.health.StopSurvey;
+import io.castellan.server.health.StopSurvey.Controller;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.client.Visibility;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -49,9 +52,7 @@ public final class StopCheck {
         return checkEnsemble(null);
       }
       try (var kafka = new KafkaClusterClient(cluster.copy())) {
-        Metadata.Response metadata = kafka.allMetadata();
-        return check(
-            new BrokerSurvey(kafka, metadata, BrokerReachabilityProbe.probeAll(kafka, metadata)));
+        return check(new BrokerSurveyor().survey(kafka, kafka.allMetadata(), true));
       }
     } catch (OperationException e) {
       return StopVerdict.unknown(e.getMessage());
@@ -69,24 +70,28 @@ public final class StopCheck {
     } else if (!Visibility.seesAllTopics(survey.kafka())) {
       return StopVerdict.unknown(
           "ACLs may hide topics. This needs Describe permission on the cluster and on all topics");
+    } else if (!survey.crossCheck().failures().isEmpty()) {
+      return StopVerdict.unknown(survey.crossCheck().failures().get(0).reason());
     }
     Set<Integer> nodes = new TreeSet<>();
     survey.brokers().forEach(broker -> nodes.add(broker.id()));
     boolean isBroker = nodes.contains(id);
     StopVerdict verdict;
+    Controller controller = Controller.broker(survey.metadata().controllerId());
     if (usesZooKeeper) {
-      int controller = survey.metadata().controllerId();
-      verdict =
-          controller == id || survey.responding().contains(controller)
-              ? checkEnsemble(survey)
-              : StopVerdict.unknown("no controller responds, so no other replica could take over");
+      verdict = checkEnsemble(survey);
     } else {
       BrokerSurvey.Voters voters = survey.voters();
       nodes.addAll(voters.all());
       Stream.ofNullable(MetadataQuorumProbe.fencedBrokers(survey.kafka()))
           .flatMap(List::stream)
           .forEach(broker -> nodes.add(broker.brokerId()));
-      verdict = StopRule.majority(id, voters.all(), voters.caughtUp());
+      verdict =
+          StopRule.majority(
+              id, voters.leader(), voters.all(), voters.caughtUp(), survey.crossCheck().voters());
+      if (!BrokerSurvey.controllerIsBroker(survey.kafka())) {
+        controller = Controller.quorumLeader(voters.leader(), voters.caughtUp());
+      }
       if (2 * voters.caughtUp().size() <= voters.all().size()) {
         verdict = verdict.and(StopVerdict.unknown("the metadata quorum has no majority in sync"));
       }
@@ -98,11 +103,10 @@ public final class StopCheck {
               + ". Its nodes are "
               + NumberAndTimeFormatter.list(nodes));
     }
-    survey.requireAgreement();
     // The ISRs are read last, because a peer may shut down meanwhile.
     return verdict
         .and(isBroker ? checkQueues(survey) : StopVerdict.SAFE)
-        .and(checkPartitions(survey));
+        .and(checkPartitions(survey, controller));
   }
 
   private StopVerdict checkEnsemble(@Nullable BrokerSurvey brokers) {
@@ -128,61 +132,75 @@ public final class StopCheck {
                 + ". If no ZooKeeper server stops with this broker, ask for broker:"
                 + id,
             worst.losesQuorum(),
-            worst.isKnown());
+            worst.basis());
   }
 
-  /** Every broker's metadata must allow it, because any one of them may be outdated. */
-  private StopVerdict checkPartitions(BrokerSurvey survey) {
-    List<String> topics =
-        survey.metadata().topics().stream()
-            .filter(this::isHosted)
-            .map(topic -> String.valueOf(topic.name()))
-            .toList();
+  private StopVerdict checkPartitions(BrokerSurvey survey, Controller controller) {
+    KafkaClusterClient kafka = survey.kafka();
+    CrossCheck crossCheck = survey.crossCheck();
+    if (crossCheck.reference() >= 0) {
+      kafka.cluster().prefer(crossCheck.reference());
+    }
+    Metadata.Response metadata = kafka.allMetadata();
+    List<Metadata.Response.Topic> topics =
+        metadata.topics().stream().filter(this::isHosted).toList();
     List<SkippedHealthCheck> skipped = new ArrayList<>();
-    Map<String, Integer> minIsr =
-        MinIsrLookup.fetch(survey.kafka(), topics, topics.size(), skipped);
+    MinIsrValues minIsr =
+        MinIsrLookup.fetch(
+            survey,
+            topics.stream().map(topic -> String.valueOf(topic.name())).toList(),
+            topics.size(),
+            skipped);
     if (!skipped.isEmpty()) {
       return StopVerdict.unknown(
           skipped.get(0).what() + " is not known. " + skipped.get(0).reason());
     }
-    List<Integer> responding = survey.responding();
-    StopVerdict verdict = StopVerdict.SAFE;
-    for (int broker : responding) {
-      for (Metadata.Response.Topic topic :
-          survey.kafka().send(broker, MetadataCalls.topics(null, false)).topics()) {
-        if (topic.partitions().isEmpty() || isHosted(topic)) {
-          Integer needed = minIsr.get(topic.name());
-          verdict =
-              verdict.and(
-                  needed == null
-                      ? StopVerdict.unknown("topic " + topic.name() + " is changing")
-                      : checkTopic(topic, needed, responding));
-        }
-      }
-    }
-    return verdict;
+    var remaining =
+        new StopSurvey(
+            id,
+            controller,
+            metadata.brokers().stream().map(Metadata.Response.Broker::nodeId).toList(),
+            survey.responding(),
+            crossCheck.brokers(),
+            findings(survey.brokers(), crossCheck));
+    return checkTopics(remaining, topics, minIsr).and(remaining.controller());
   }
 
-  private StopVerdict checkTopic(
-      Metadata.Response.Topic topic, int minIsr, List<Integer> responding) {
+  /** Returns what also shows from outside, and so on Apache's brokers. */
+  static Map<Integer, String> findings(List<BrokerHealth> brokers, CrossCheck crossCheck) {
+    Map<Integer, String> findings = new HashMap<>();
+    for (BrokerHealth broker : brokers) {
+      if (crossCheck.stale().containsKey(broker.id())) {
+        findings.put(broker.id(), "broker " + broker.id() + " does not get the cluster's metadata");
+      } else if (!crossCheck.brokers().has(broker.id())
+          && broker.logDirs().stream().anyMatch(BrokerHealth.LogDir::hasNoRoom)) {
+        findings.put(broker.id(), "a disk of broker " + broker.id() + " is full");
+      }
+    }
+    return findings;
+  }
+
+  /** A topic that has no {@code minIsr} has been deleted. */
+  static StopVerdict checkTopics(
+      StopSurvey remaining, List<Metadata.Response.Topic> topics, MinIsrValues minIsr) {
     StopVerdict verdict = StopVerdict.SAFE;
-    for (Metadata.Response.Partition partition : topic.partitions()) {
-      List<Integer> inSync =
-          partition.isrNodes().stream()
-              .filter(
-                  replica ->
-                      partition.leaderId() >= 0
-                          && responding.contains(replica)
-                          && !partition.offlineReplicas().contains(replica))
-              .toList();
-      verdict =
-          verdict.and(
-              StopRule.partition(
-                  id,
-                  topic.name() + "-" + partition.partitionIndex(),
-                  partition.replicaNodes(),
-                  inSync,
-                  minIsr));
+    for (Metadata.Response.Topic topic : topics) {
+      String name = String.valueOf(topic.name());
+      if (!minIsr.byTopic().containsKey(name)) {
+        continue;
+      }
+      for (Metadata.Response.Partition partition : topic.partitions()) {
+        verdict =
+            verdict.and(
+                remaining.partition(
+                    name + "-" + partition.partitionIndex(),
+                    partition.leaderId(),
+                    partition.replicaNodes(),
+                    partition.isrNodes().stream()
+                        .filter(replica -> !partition.offlineReplicas().contains(replica))
+                        .toList(),
+                    leader -> minIsr.of(name, leader)));
+      }
     }
     return verdict;
   }

@@ -1,6 +1,7 @@
 package io.castellan.server.ops.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Uuid;
@@ -8,6 +9,8 @@ import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.kafka.protocol.message.DescribeQuorum.Response.ReplicaState;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.health.PeerReport;
+import io.castellan.server.health.PeerReports;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.ops.client.EnsembleMember.Role;
@@ -16,24 +19,33 @@ import io.castellan.server.ops.health.ClusterHealthSnapshot.KafkaState;
 import io.castellan.server.ops.health.EnsembleHealth.Member;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Each test changes a healthy cluster of three brokers, and checks the problems that result. */
 class ClusterProblemDetectorTest {
   private static final List<Integer> ALL = List.of(1, 2, 3);
+  private static final String FULL = "a log directory is full (/a)";
 
   private final List<Integer> liveBrokers = new ArrayList<>(ALL);
   private final List<Metadata.Response.Topic> topics = new ArrayList<>();
   private final Map<String, Integer> minIsr = new HashMap<>();
+  private final Map<Integer, Integer> brokerMinIsr = new HashMap<>();
   private final Map<Integer, List<LogDir>> logDirs = new HashMap<>();
   private final Map<Integer, String> probeFailures = new HashMap<>();
   private final List<HangingTransaction> hanging = new ArrayList<>();
   private final List<SampledGroupLag> lags = new ArrayList<>();
   private final List<StateUsage> state = new ArrayList<>();
   private final List<DescribeCluster.Response.Broker> fenced = new ArrayList<>();
+  private final Set<Integer> slow = new HashSet<>();
+  private final Map<Integer, String> stale = new HashMap<>();
+  private final List<PeerReport> brokerReports = new ArrayList<>();
+  private final List<PeerReport> voterReports = new ArrayList<>();
+  private final List<PeerReport> cutOff = new ArrayList<>();
   private int controllerId = 1;
   private @Nullable EnsembleHealth ensemble;
 
@@ -85,6 +97,185 @@ class ClusterProblemDetectorTest {
         List.of("CRITICAL broker_down:3", "CRITICAL offline_partitions", "WARNING broker_down:2"),
         findings());
     assertTrue(detect().get(1).remedy().startsWith("Bring back the replicas on broker 3."));
+  }
+
+  @Test
+  void uncleanElectionIsNoRemedyForAPartitionWithOneReplica() {
+    addTopic("single", -1, List.of(3), List.of(3));
+
+    String remedy = detect().get(0).remedy();
+    assertTrue(remedy.contains("Broker 3 is running, so its log says why"), remedy);
+    assertTrue(remedy.contains("castellan accept-loss"), remedy);
+    assertFalse(remedy.contains("unclean"), remedy);
+    topics.clear();
+    addTopic("orders", -1, ALL, List.of(3));
+    assertTrue(detect().get(0).remedy().contains("unclean"));
+    assertFalse(detect().get(0).remedy().contains("accept-loss"));
+  }
+
+  @Test
+  void slowBrokerIsAWarningThatDoesNotBlameItsAddress() {
+    probeFailures.put(2, "The broker did not respond within 4 s.");
+    slow.add(2);
+
+    assertEquals(List.of("WARNING broker_unreachable:2"), findings());
+    assertFalse(detect().get(0).toString().contains("advertised"));
+  }
+
+  @Test
+  void brokenLinkIsCriticalWhileWritesWaitForIt() {
+    brokerReports.add(PeerReport.ofBroker(2, true, Set.of(3L), Set.of(), "", 1));
+    addTopic("shrunk", 3, ALL, List.of(1, 3));
+    assertEquals(List.of("WARNING link_down", "WARNING under_replicated"), findings());
+    assertEquals("Broker 2 cannot connect to broker 3", detect().get(0).summary());
+
+    addTopic("stalled", 3, ALL, ALL);
+    assertEquals("CRITICAL link_down", findings().get(0));
+  }
+
+  @Test
+  void linkToANodeThatIsDownIsNoProblemOfItsOwn() {
+    brokerReports.add(PeerReport.ofBroker(2, true, Set.of(3L), Set.of(), "", 1));
+    probeFailures.put(3, "Connection refused.");
+    voterReports.add(PeerReport.ofVoter(1, Set.of(3L), ""));
+    ensemble = zooKeeper(true, Role.LEADER, Role.FOLLOWER, Role.UNKNOWN);
+
+    assertEquals(
+        List.of("CRITICAL broker_unreachable:3", "WARNING ensemble_member_down:3"), findings());
+  }
+
+  @Test
+  void brokerWithoutCurrentMetadataOrAWorkingDiskIsAProblem() {
+    stale.put(1, "topic orders");
+    brokerReports.add(PeerReport.ofBroker(2, false, Set.of(), Set.of(), "", 1));
+    brokerReports.add(
+        PeerReport.ofBroker(3, true, Set.of(), Set.of(), "a log directory is full (/a)", 1));
+
+    assertEquals(
+        List.of(
+            "CRITICAL log_dir_offline:3", "WARNING stale_metadata:1", "WARNING stale_metadata:2"),
+        findings());
+  }
+
+  @Test
+  void leadersOwnMinIsrCounts() {
+    addTopic("orders", 2, ALL, List.of(2));
+    minIsr.put("orders", 1);
+    brokerMinIsr.put(1, 2);
+    assertEquals(List.of("WARNING under_replicated"), findings());
+
+    brokerMinIsr.put(2, 2);
+    assertEquals("CRITICAL under_min_isr", findings().get(0));
+  }
+
+  @Test
+  void fullDiskIsMoreThanAFillingOne() {
+    logDirs.put(3, List.of(new LogDir("/a", true, 100L, 0L)));
+    brokerReports.add(PeerReport.ofBroker(3, true, Set.of(), Set.of(), FULL, 1));
+
+    assertEquals(List.of("CRITICAL log_dir_offline:3"), findings());
+    assertTrue(detect().get(0).remedy().contains("castellan rebalance"));
+    logDirs.put(3, List.of(new LogDir("/a", true, 100L, 0L), new LogDir("/b", true, 100L, 0L)));
+    assertEquals(
+        List.of(
+            "CRITICAL log_dir_offline:3",
+            "CRITICAL log_dir_filling:3:/a",
+            "CRITICAL log_dir_filling:3:/b"),
+        findings());
+    assertEquals("/b has 0 B left, so its replicas cannot take writes.", detect().get(2).impact());
+  }
+
+  @Test
+  void whenAllDisksAreFullTheOnlyRemedyIsSpace() {
+    for (int id : ALL) {
+      logDirs.put(id, List.of(new LogDir("/a", true, 100L, 0L)));
+    }
+    brokerReports.add(PeerReport.ofBroker(1, true, Set.of(), Set.of(), FULL, 1));
+    addTopic("orders", 1, ALL, List.of(1));
+    minIsr.put("orders", 2);
+
+    assertFalse(detect().toString().contains("rebalance"));
+    assertEquals(
+        "Free space on brokers 1, 2, 3, where a disk takes no writes, or repair that disk. The replicas then catch up by themselves.",
+        problem("under_min_isr").remedy());
+    assertEquals(problem("under_min_isr").remedy(), problem("under_replicated").remedy());
+
+    logDirs.remove(1);
+    brokerReports.clear();
+    assertTrue(problem("under_min_isr").remedy().contains("lower the topic's min.insync.replicas"));
+  }
+
+  @Test
+  void followersThatCannotReachTheirLeaderAreNotBlamed() {
+    brokerReports.add(PeerReport.ofBroker(2, true, Set.of(1L), Set.of(), "", 1));
+    brokerReports.add(PeerReport.ofBroker(3, true, Set.of(1L), Set.of(), "", 1));
+    addTopic("orders", 1, ALL, List.of(1));
+    minIsr.put("orders", 2);
+
+    String link = "Followers cannot connect to their leader, so check the network from ";
+    for (String id : List.of("under_min_isr", "under_replicated")) {
+      assertTrue(problem(id).remedy().startsWith(link + "brokers 2, 3 to broker 1."), id);
+    }
+    liveBrokers.remove(Integer.valueOf(3));
+    assertTrue(
+        problem("under_min_isr")
+            .remedy()
+            .startsWith("Bring back the replicas on broker 3. " + link + "broker 2 to broker 1."));
+    assertTrue(findings().contains("CRITICAL broker_down:3"));
+  }
+
+  @Test
+  void fencedNodeThatIsRunningIsCutOffAndNotDown() {
+    liveBrokers.remove(Integer.valueOf(3));
+    addTopic("orders", 1, ALL, List.of(1, 2));
+    fenced.add(new DescribeCluster.Response.Broker(3, "host", 9092, null, true));
+    ensemble = kraft(List.of(voter(1, 50, 100_000), voter(2, 49, 99_500), voter(3, 40, 60_000)));
+    voterReports.add(PeerReport.ofVoter(3, Set.of(), ""));
+    assertEquals("Broker 3 is down", problem("broker_down:3").summary());
+    assertEquals("Voter 3 is down", problem("ensemble_member_down:3").summary());
+
+    cutOff.add(PeerReport.ofBroker(3, false, Set.of(), Set.of(1L), "", 1));
+    ClusterProblem broker = problem("broker_down:3");
+    assertEquals(ClusterProblem.Severity.WARNING, broker.severity());
+    assertEquals("Broker 3 is running, but is cut off from the controller", broker.summary());
+    assertTrue(broker.impact().endsWith("It cannot connect to controller 1."));
+    assertTrue(broker.remedy().contains("Do not restart it"));
+    assertEquals("Broker 3 cannot connect to controller 1", problem("link_down").summary());
+    String voter = "Voter 3 is running, but is cut off from the leader";
+    assertEquals(voter, problem("ensemble_member_down:3").summary());
+
+    cutOff.clear();
+    voterReports.set(0, PeerReport.ofVoter(3, Set.of(1L), ""));
+    assertEquals(voter, problem("ensemble_member_down:3").summary());
+  }
+
+  @Test
+  void fullDiskOfASeparateControllerIsCriticalOnceAMajorityCannotWrite() {
+    voterReports.add(PeerReport.ofVoter(7, Set.of(), ""));
+    voterReports.add(PeerReport.ofVoter(8, Set.of(), ""));
+    voterReports.add(PeerReport.ofVoter(9, Set.of(), "a disk is full"));
+    assertEquals(List.of("WARNING log_dir_offline:9"), findings());
+
+    voterReports.set(1, PeerReport.ofVoter(8, Set.of(), "a disk is full"));
+    assertEquals(List.of("CRITICAL log_dir_offline:8", "CRITICAL log_dir_offline:9"), findings());
+  }
+
+  @Test
+  void controllersThatGiveNoReportAreNotedBesideBrokersThatDo() {
+    PeerReports two =
+        PeerReports.of(
+            List.of(PeerReport.ofVoter(1, Set.of(), ""), PeerReport.ofVoter(2, Set.of(), "")));
+    var crossCheck = new CrossCheck(1, Map.of(), two, two, List.of());
+    List<ReplicaState> voters = List.of(voter(1, 49, 0), voter(2, 49, 0), voter(3, 49, 0));
+    List<SkippedHealthCheck> skipped = new ArrayList<>();
+
+    NetworkProblems.noteUncheckedLinks(
+        crossCheck, List.of(1, 2), kraft(voters.subList(0, 2)), skipped);
+    assertEquals(List.of(), skipped);
+    NetworkProblems.noteUncheckedLinks(crossCheck, List.of(1, 2), kraft(voters), skipped);
+    assertEquals("Whether controller 3 reaches the others", skipped.get(0).what());
+    NetworkProblems.noteUncheckedLinks(crossCheck, List.of(4, 1, 3), null, skipped);
+    assertEquals("Whether brokers 3, 4 reach the others", skipped.get(1).what());
   }
 
   @Test
@@ -178,8 +369,7 @@ class ClusterProblemDetectorTest {
     hanging.add(new HangingTransaction(new PartitionId("orders", 4), 7, 120));
 
     assertEquals(
-        "kafka-transactions.sh --bootstrap-server host2:9092 abort --topic orders --partition 4"
-            + " --start-offset 120",
+        "castellan transaction abort --topic orders --partition 4 --start-offset 120 --bootstrap-server host2:9092",
         detect().get(0).command());
   }
 
@@ -276,13 +466,21 @@ class ClusterProblemDetectorTest {
         new KafkaState(
             metadata,
             controllerId,
-            BrokerHealth.withFenced(BrokerHealth.of(metadata, logDirs, probeFailures), fenced),
-            minIsr,
+            BrokerHealth.withFenced(
+                BrokerHealth.of(metadata, logDirs, probeFailures, slow), fenced),
+            new CrossCheck(1, stale, PeerReports.of(brokerReports), PeerReports.NONE, List.of()),
+            PeerReports.of(cutOff),
+            new MinIsrValues(minIsr, minIsr.keySet(), brokerMinIsr),
             hanging,
             lags,
             Map.of());
     return ClusterProblemDetector.detect(
-        new ClusterHealthSnapshot(kafka, null, ensemble, state, true, List.of()));
+        new ClusterHealthSnapshot(
+            kafka, null, ensemble, PeerReports.of(voterReports), state, true, List.of()));
+  }
+
+  private ClusterProblem problem(String id) {
+    return detect().stream().filter(problem -> problem.id().equals(id)).findFirst().orElseThrow();
   }
 
   private List<String> findings() {

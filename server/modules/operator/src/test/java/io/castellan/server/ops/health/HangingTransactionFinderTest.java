@@ -2,6 +2,8 @@ package io.castellan.server.ops.health;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -16,11 +18,16 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.failure.OperationException;
+import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.transactions.OpenTransaction;
+import io.castellan.server.ops.transactions.TransactionAborter;
+import io.castellan.server.ops.transactions.TransactionSearch;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
@@ -31,17 +38,21 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 
 /** A scripted broker has one old transaction, which its coordinator does not list. */
 class HangingTransactionFinderTest {
   private static final short OK = 0;
 
   private int port;
+  private String topic = "__transaction_state";
   private int coordinator = 1;
   private long startOffset = 5;
   private int offsetLookups;
+  private ApiKey missing = ApiKey.DESCRIBE_CONFIGS;
   private Runnable onListing = () -> {};
 
   @Test
@@ -73,7 +84,61 @@ class HangingTransactionFinderTest {
     assertFinds(List.of(), "A transaction coordinator is offline.");
   }
 
+  @Test
+  void transactionIsNotSaidToHangWhileACoordinatorIsOffline() throws IOException {
+    coordinator = -1;
+    connect(
+        kafka -> {
+          OpenTransaction open = search(kafka).get(0);
+          assertEquals(OpenTransaction.Status.UNKNOWN, open.status());
+          assertFails(Kind.CONFLICT, () -> TransactionAborter.risk(open));
+        });
+  }
+
+  /** The scripted broker would fail on a marker. */
+  @Test
+  void transactionThatEndsDuringTheQuestionGetsNoMarker() throws IOException {
+    connect(
+        kafka -> {
+          OpenTransaction open = search(kafka).get(0);
+          assertEquals(OpenTransaction.Status.HANGING, open.status());
+          topic = "t";
+          offsetLookups = 0;
+          startOffset = 6;
+          assertFails(Kind.CONFLICT, () -> new TransactionAborter(kafka).abort(open));
+        });
+  }
+
+  @Test
+  void oldBrokerIsToldFromOneWithoutTransactions() throws IOException {
+    missing = ApiKey.LIST_TRANSACTIONS;
+    connect(
+        kafka ->
+            assertTrue(assertFails(Kind.UNSUPPORTED, () -> search(kafka)).contains("Kafka 3.0")));
+  }
+
+  private List<OpenTransaction> search(KafkaClusterClient kafka) {
+    return new TransactionSearch(kafka, metadata("t", 1), gap -> {}, failure -> {}).all();
+  }
+
+  private static String assertFails(Kind kind, Executable call) {
+    OperationException failure = assertThrows(OperationException.class, call);
+    assertEquals(kind, failure.kind(), failure::getMessage);
+    return failure.getMessage();
+  }
+
   private void assertFinds(List<HangingTransaction> hanging, String... reasons) throws IOException {
+    connect(
+        kafka -> {
+          List<SkippedHealthCheck> skipped = new ArrayList<>();
+          var found =
+              new HangingTransactionFinder().find(kafka, metadata("t", 1), List.of(1), skipped);
+          assertEquals(List.of(reasons), skipped.stream().map(SkippedHealthCheck::reason).toList());
+          assertEquals(hanging, found);
+        });
+  }
+
+  private void connect(Consumer<KafkaClusterClient> test) throws IOException {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         NettyTransport transport = NettyTransport.open("test", 1);
         KafkaClusterClient kafka =
@@ -85,10 +150,7 @@ class HangingTransactionFinderTest {
                     new BrokerClientConfig("test", 3_000, 15_000, 1 << 20)))) {
       port = server.getLocalPort();
       new Thread(() -> serve(server), "scripted-broker").start();
-      List<SkippedHealthCheck> skipped = new ArrayList<>();
-      var found = new HangingTransactionFinder().find(kafka, metadata("t", 1), List.of(1), skipped);
-      assertEquals(List.of(reasons), skipped.stream().map(SkippedHealthCheck::reason).toList());
-      assertEquals(hanging, found);
+      test.accept(kafka);
     }
   }
 
@@ -119,12 +181,12 @@ class HangingTransactionFinderTest {
       case API_VERSIONS -> {
         var apis =
             Stream.of(ApiKey.values())
-                .filter(each -> each != ApiKey.DESCRIBE_CONFIGS)
+                .filter(each -> each != missing)
                 .map(each -> new ApiVersions.Response.ApiVersion(each.id(), (short) 0, (short) 4))
                 .toList();
         yield new ApiVersions.Response(OK, apis, 0, List.of(), -1, List.of(), false);
       }
-      case METADATA -> metadata("__transaction_state", coordinator);
+      case METADATA -> metadata(topic, coordinator);
       case LIST_OFFSETS -> {
         // The high watermark is asked for first, and then the last stable offset.
         long offset = offsetLookups++ == 0 ? 8 : startOffset;
