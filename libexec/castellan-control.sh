@@ -47,7 +47,7 @@ start() {
 
 # Says how the start has ended, from the variables of start and from what the server has written to its progress file.
 report_start() {
-  local line catching_up="" redirected=""
+  local line catching_up="" redirected="" quorum="the controller quorum"
   while IFS= read -r line; do
     case $line in
       "catching up") catching_up=yes ;;
@@ -68,7 +68,11 @@ report_start() {
       fi
       ;;
     2) say "still starting after $timeout s, pid $pid. See $log" ;;
-    3) say "started, pid $pid, but it is waiting for a ZooKeeper quorum or its controllers. It continues once a majority of those servers are running and can reach each other. See $log" ;;
+    3)
+      [ -z "$zoo_cfg" ] || quorum="a ZooKeeper quorum"
+      [ -z "$from_env" ] || quorum="a quorum"
+      say "started, pid $pid, but it is waiting for $quorum. It continues once a majority of the voters are running and can reach each other. See $log"
+      ;;
     *)
       wait "$pid"
       status=$?
@@ -90,7 +94,7 @@ stop() {
   elif [ ${#selected[@]} -eq 0 ] && [ ${#overlapping[@]} -gt 0 ]; then
     refuse "no daemon has exactly these files. Run castellan $command with all the options of the one that you mean" "${overlapping[@]}"
   fi
-  [ ${#selected[@]} -eq 0 ] || stop_daemons "${selected[@]}"
+  if [ ${#selected[@]} -gt 0 ]; then stop_daemons "${selected[@]}"; else exit_if_other_installation 1; fi
   stale_pid_files | while IFS= read -r file; do rm -f "$file"{,.names}; done
   if [ ${#selected[@]} -eq 0 ]; then
     if [ -n "$active_service" ]; then say "nothing was stopped"; else say "not running"; fi
@@ -116,6 +120,7 @@ status() {
     echo "castellan: status unknown: cannot read the pid file $pid_file. Check its permissions"
     exit 4
   fi
+  exit_if_other_installation 4
   stale=$(stale_pid_files)
   echo "castellan is not running${active_service:+ as a daemon, only as castellan.service}${stale:+, but the pid file ${stale%%$'\n'*} exists}"
   report_other_servers

@@ -6,13 +6,15 @@
 # The environment variables that are known to configure a server, as a regular expression.
 server_variables='(CASTELLAN|KAFKA|ZOO|ZK_|RABBITMQ|SCHEMA_REGISTRY|JMX)[^=]*|(SERVER_)?JVMFLAGS|[A-Z_]*JAVA_[A-Z_]*|CLASSPATH|LOG_DIR'
 
-# Prints the pids of the processes whose command line mentions this installation.
+# candidate_pids [TEXT]: prints the pids of the processes whose command line has the text, or else mentions this installation.
+# shellcheck disable=SC2120 # Most callers take the default.
 candidate_pids() {
-  local line
+  local line text=${1:-$CASTELLAN_HOME/}
   if [ -r "/proc/$$/cmdline" ]; then
-    grep -lsF -e "$CASTELLAN_HOME/" /proc/[0-9]*/cmdline | while IFS= read -r line; do echo "${line//[!0-9]/}"; done
+    # With -F, BusyBox's grep would stop at the zero byte after the first argument. A dot stands for each special character.
+    grep -ls -e "${text//[\\[*^$]/.}" /proc/[0-9]*/cmdline | while IFS= read -r line; do echo "${line//[!0-9]/}"; done
   else
-    ps axww -o pid= -o args= | while read -r line; do [[ $line != *"$CASTELLAN_HOME/"* ]] || echo "${line%% *}"; done
+    ps axww -o pid= -o args= | while read -r line; do [[ $line != *"$text"* ]] || echo "${line%% *}"; done
   fi
 }
 
@@ -56,13 +58,17 @@ runs_own_jar() {
   return 1
 }
 
+# sees_same_files PID: false for a process in a container, which may have its own files at the same paths.
+sees_same_files() {
+  [[ ! -d /proc/$1/root || /proc/$1/root$CASTELLAN_HOME/bin -ef $CASTELLAN_HOME/bin ]]
+}
+
 # Sets daemons and foreground_servers to the pids of this installation's servers.
 find_servers() {
   local pid
   daemons=() foreground_servers=()
   for pid in $(candidate_pids); do
-    # A container may have its own installation at the same path.
-    [[ ! -d /proc/$pid/root || /proc/$pid/root$CASTELLAN_HOME/bin -ef $CASTELLAN_HOME/bin ]] || continue
+    sees_same_files "$pid" || continue
     read_server "$pid"
     if [ "$server_home" = "$CASTELLAN_HOME" ]; then
       daemons+=("$pid")
@@ -163,6 +169,19 @@ report_other_servers() {
   fi
   [ ${#foreground_servers[@]} -eq 0 ] ||
     say "a server runs in the foreground, pid ${foreground_servers[*]}. Manage it with the terminal or service manager that started it"
+}
+
+# exit_if_other_installation CODE: exits if another installation runs a file on this command line, as it does after an upgrade.
+exit_if_other_installation() {
+  local pid
+  for pid in $(candidate_pids castellan.daemon.home=); do
+    sees_same_files "$pid" || continue
+    read_server "$pid"
+    if [[ -n $server_home && $server_home != "$CASTELLAN_HOME" ]] && shares_a_file; then
+      say "pid $pid runs these files from another installation. Use $(shell_word "$server_home/bin/castellan") for it"
+      exit "$1"
+    fi
+  done
 }
 
 # Exits if a daemon already uses the files on this command line. The exit code is 0 only if nothing else differs.

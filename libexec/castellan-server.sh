@@ -6,7 +6,7 @@
 read_options() {
   zoo_cfg="" server_properties="" from_env="" kraft="" offset=0 samples="" all="" kind="" count="" node="" overrides=() execute=()
   local -r valued='^--(zoo-cfg|server-properties|rabbitmq-conf|schema-registry-properties|override|port-offset|cluster|ensemble|node)$'
-  local option value empty_file=""
+  local option value empty_file="" seen=" "
   while [ $# -gt 0 ]; do
     option=$1 value=""
     if [[ $1 =~ $valued ]]; then
@@ -21,6 +21,12 @@ read_options() {
       --zoo-cfg= | --server-properties=) empty_file=$option ;;
       --cluster= | --ensemble= | --node=) wrong "$option requires a value. See castellan $command --help" ;;
       --rabbitmq-conf=) option=--amqp ;;
+    esac
+    case $option in
+      --zoo-cfg | --server-properties | --port-offset | --node)
+        [[ $seen != *" $option "* ]] || say "$option is given twice. Only the last one counts"
+        seen+="$option "
+        ;;
     esac
     case $option in
       --zoo-cfg) zoo_cfg=$value ;;
@@ -47,6 +53,14 @@ read_options() {
   named=$zoo_cfg$server_properties$from_env$kraft$samples$kind
   # A script may leave one side's file empty, but an unset variable must not select the samples or another daemon.
   [[ -z $empty_file || -n $named$all ]] || wrong "$empty_file is empty. Is a shell variable not set?"
+}
+
+# The shell's arithmetic would end the wait at once for a value such as 2m.
+check_timeouts() {
+  local name
+  for name in CASTELLAN_START_TIMEOUT CASTELLAN_STOP_TIMEOUT; do
+    [[ ${!name:-0} =~ ^(0|[1-9][0-9]{0,8})$ ]] || wrong "$name must be a number of seconds, not ${!name}"
+  done
 }
 
 reject_conflicts() {
@@ -211,6 +225,7 @@ server_command() {
       check
       ;;
     *)
+      [ "$command" = status ] || check_timeouts
       load daemons
       load control
       load restart

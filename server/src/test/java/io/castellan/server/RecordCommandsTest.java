@@ -1,6 +1,7 @@
 package io.castellan.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -26,10 +27,12 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -63,6 +66,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -412,6 +417,11 @@ class RecordCommandsTest {
           parts[1], ok("", "consume range -e --print offset " + parts[0]).replace("\n", ""), row);
     }
     exits(1, "beyond the end", "", "consume range --from 7");
+    exits(0, "beyond the end, which is 6. Reading stops", "", "consume range --until 20270131");
+    for (String place :
+        List.of("--until 1738333800000", "--until 1738333800", "--from 1738333800000")) {
+      assertEquals("", exits(1, "put @", "", "consume range " + place).out());
+    }
     exits(1, "no partition 2", "", "consume range -p 2");
     admin
         .deleteRecords(Map.of(new TopicPartition("range", 0), RecordsToDelete.beforeOffset(4)))
@@ -442,7 +452,9 @@ class RecordCommandsTest {
         }
       }
       assertEquals(
-          "a\nb\nc\n", exits(0, "open transaction, at offset 10", "", "consume txn -e").out());
+          "a\nb\nc\n",
+          exits(0, "open transaction, at offset 10 .*transaction list", "", "consume txn -e")
+              .out());
       assertEquals("b\nc\n", ok("", "consume txn -e --last 2"));
       assertEquals(
           "aborted\nopen\n", ok("", "consume txn -e --last 2 --isolation-level read_uncommitted"));
@@ -457,7 +469,8 @@ class RecordCommandsTest {
     OutputStream closed = OutputStream.nullOutputStream();
     closed.close();
     assertEquals(0, run(InputStream.nullInputStream(), closed, "consume jobs -g g"));
-    assertEquals("b\n", ok("", "consume jobs -g g -n 1"));
+    assertEquals(
+        "b\n", exits(0, "--from does not apply", "", "consume jobs -g g -n 1 --from start").out());
     try (var member = consumer()) {
       member.subscribe(List.of("jobs"));
       assertEquals("c", text(member.poll(Duration.ofSeconds(60)).iterator().next().value()));
@@ -469,6 +482,230 @@ class RecordCommandsTest {
         .all()
         .get();
     exits(1, "beyond the end", "", "consume jobs -g far -e");
+  }
+
+  @Test
+  void memberCommitsOnlyWhatItHasPrinted() throws Exception {
+    create("tasks", 2, Map.of());
+    ok("a\nb\nc\n", "produce tasks -p 1");
+    assertEquals("a\n", ok("", "consume tasks -g workers --join -n 1"));
+    OutputStream closed = OutputStream.nullOutputStream();
+    closed.close();
+    assertEquals(0, run(InputStream.nullInputStream(), closed, "consume tasks -g workers --join"));
+    assertEquals(
+        Map.of(new TopicPartition("tasks", 1), new OffsetAndMetadata(1)), offsets("workers"));
+    assertEquals("b\nc\n", ok("", "topic consume tasks -g workers --join -e"));
+    assertEquals("", ok("", "consume tasks -g workers -e"), "the member has left");
+  }
+
+  /** The command joins first, so it is the leader of a classic group. */
+  @ParameterizedTest
+  @ValueSource(strings = {"RangeAssignor", "CooperativeStickyAssignor"})
+  void memberSharesATopicWithJavasConsumer(String assignor) throws Exception {
+    String topic = "shared-" + assignor;
+    create(topic, 2, Map.of());
+    var printed = new ByteArrayOutputStream();
+    var command =
+        new FutureTask<>(
+            () ->
+                run(
+                    InputStream.nullInputStream(),
+                    printed,
+                    "consume " + topic + " --join -g " + topic));
+    Thread thread = new Thread(command);
+    thread.start();
+    try {
+      produceToBoth(topic, "1");
+      Await.until("the first records", () -> printed.toString(UTF_8).equals("1\n1\n"));
+      try (var other =
+          consumer(
+              cluster,
+              Map.of(
+                  "group.id",
+                  topic,
+                  "heartbeat.interval.ms",
+                  100,
+                  "auto.offset.reset",
+                  "none",
+                  "partition.assignment.strategy",
+                  "org.apache.kafka.clients.consumer." + assignor))) {
+        other.subscribe(List.of(topic));
+        List<String> polled = new ArrayList<>();
+        Runnable poll =
+            () -> other.poll(Duration.ofMillis(50)).forEach(each -> polled.add(text(each.value())));
+        Await.until(
+            "a partition",
+            () -> {
+              poll.run();
+              return other.assignment().size() == 1;
+            });
+        produceToBoth(topic, "2");
+        Await.until(
+            "a record each",
+            () -> {
+              poll.run();
+              return !polled.isEmpty() && printed.size() > 4;
+            });
+        assertEquals(List.of("2"), polled);
+      }
+      produceToBoth(topic, "3");
+      Await.until("both partitions again", () -> printed.toString(UTF_8).endsWith("3\n3\n"));
+    } finally {
+      thread.interrupt();
+      command.get();
+    }
+    assertEquals("1\n1\n2\n3\n3\n", printed.toString(UTF_8));
+    assertEquals("", ok("", "consume " + topic + " -e -g " + topic), "it has committed and left");
+  }
+
+  private static void produceToBoth(String topic, String value) throws Exception {
+    ok(
+        "{\"partition\":0,\"value\":#}\n{\"partition\":1,\"value\":#}".replace("#", value),
+        "produce --json --value-format text " + topic);
+  }
+
+  private static Map<TopicPartition, OffsetAndMetadata> offsets(String group) throws Exception {
+    return admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
+  }
+
+  @Test
+  void templatePrintsEachField() throws Exception {
+    create("template", 1, Map.of());
+    ok("{\"timestamp\":1500,\"value\":\"é\"}", "topic produce template --json -H a=1 -H b=22");
+    Map.of(
+            "%t/%p@%o#%i\\t%k=%v\\n", "template/0@0#1\tnull=é\n",
+            "%d,%d{iso}", "1500,1970-01-01T00:00:01.500Z",
+            "%K,%V,%v{hex},%v{base64}", "-1,2,c3a9,w6k=",
+            "%H:%h;%h{%k=%v{hex}(%V)%}}", "2:a=1,b=22;a=31(1)}b=3232(2)}",
+            "{\"v\":%v%{%%\\x41\\\\😀}", "{\"v\":é{%A\\😀}")
+        .forEach(
+            (template, expected) ->
+                assertEquals(
+                    expected,
+                    assertDoesNotThrow(() -> ok("", "consume template -e -f " + template))));
+    assertEquals(ok("", "consume template -e --json"), ok("", "consume template -e -f json"));
+  }
+
+  @Test
+  void filesFromEditorsMeanWhatTheySay() throws Exception {
+    create("edited", 1, Map.of());
+    String produce = "produce edited -K : --null-marker NULL";
+    String windows = "\ufeffa:NULL\r\nb:1\r\n\r\n \n";
+    exits(
+        0, "(?s)line 1: Its byte order mark.*line 2: .*carriage return.*Sent 2", windows, produce);
+    exits(0, "^castellan: Sent 2", windows, produce + " -D \\r\\n");
+    exits(0, "null marker in another case", "c: null", produce);
+    exits(
+        0,
+        "^castellan: Sent 1",
+        "\ufeff{\"key\":\"d\",\"value\":null}\r\n\r\n\n",
+        "produce edited --json");
+    exits(
+        0, "line 2: The last line is empty", "e\n\n", "produce edited -k NULL --null-marker NULL");
+    exits(0, "sent as text", "\ufefff:NULL\r\n", produce + " -D \\n");
+    exits(1, "Line 1: .*UTF-16.* Sent 0", "a\0:\0b\0c\0\n\0", produce);
+    assertEquals(
+        List.of(
+            "a=(null)",
+            "b=1\r",
+            "a=(null)",
+            "b=1",
+            "c= null",
+            "d=(null)",
+            "(null)=e",
+            "(null)=",
+            "\ufefff=NULL\r"),
+        read("edited").stream().map(each -> text(each.key()) + "=" + text(each.value())).toList());
+    exits(0, "line 2: It starts with a byte order mark", "a:1\n\ufeffb:NULL\n", produce);
+    exits(0, "does not end a line", "a\rb\r", "produce edited");
+    exits(0, "repeat --header", "", "produce edited -H a=1,b=2");
+    exits(0, "same empty key", "", "produce edited --key=");
+    exits(0, "add --json", ok("", "consume edited --from 1 -n 1 --json"), "produce edited");
+  }
+
+  @Test
+  void copyAnnouncesItsSurprises() throws Exception {
+    create("wider", 2, Map.of("retention.ms", "3600000"));
+    String line = "{\"key\":\"d\",\"partition\":0,\"timestamp\":5,\"value\":1}";
+    String err = exits(0, "add --repartition", line, "produce wider --json").err();
+    assertTrue(err.contains("retention.ms of wider is 1 h"), err);
+    exits(0, "^castellan: Sent 1", line, "produce wider --json --repartition --new-timestamps");
+    exits(0, "no effect with --partition", "", "produce wider --json --repartition -p 0");
+    assertEquals("1\n", ok("", "consume wider -e --from 10m --print partition"));
+  }
+
+  @Test
+  void copyKeepsAnEventsTypeAndWhatJsonHides(@TempDir Path directory) throws Exception {
+    String fields = "'fields':[{'name':'order','type':'int'}]}";
+    String events =
+        ("[{'type':'record','name':'Paid',"
+                + fields
+                + ",{'type':'record','name':'Cancelled',"
+                + fields
+                + "]")
+            .replace('\'', '"');
+    Path file =
+        Files.writeString(
+            directory.resolve("events.json"), events + "\r\n", StandardCharsets.UTF_16);
+    exits(2, "Add --type avro", "", "schema create events-value " + file);
+    int id = register("", "events-value " + file + " --type avro");
+    create("events", 1, Map.of());
+    ok("00%08x020e".formatted(id), "produce events --value-format hex");
+    ok(ok("", "consume events -e --json"), "produce events --json --value-format schema");
+    // As 0.5 printed the same record.
+    String old =
+        "{\"value\":{\"order\":7},\"valueEncoding\":\"schema\",\"valueSchemaId\":%d,\"valueBytes\":\"%s\"}"
+            .formatted(id, Base64.getEncoder().encodeToString(read("events").get(0).value()));
+    ok(old, "produce events --json");
+    exits(1, "fits both Paid and Cancelled", old, "produce events --json --value-format schema");
+    exits(0, "sent as the first type", "{\"order\":7}", "produce events --value-format schema");
+    assertEquals(
+        "{\"Cancelled\":{\"order\":7}}\n".repeat(3) + "{\"Paid\":{\"order\":7}}\n",
+        ok("", "consume events -e --where value.order==7"));
+    assertEquals("3\n", ok("", "consume events -e --where has(value.Paid) --print offset"));
+
+    // A field that the schema does not know.
+    int source =
+        register(
+            "// Old line ends\rmessage M { optional int32 a = 1; }", "hidden - --type protobuf");
+    int target =
+        register(
+            "message M { optional int32 a = 1; } message N {}", "hidden-value - --type protobuf");
+    create("hidden", 1, Map.of());
+    ok("00%08x0008014803".formatted(source), "produce hidden --value-format hex");
+    ok(ok("", "consume hidden -e --json"), "produce hidden --json --value-format schema");
+    assertEquals("00%08x0008014803".formatted(target), hex(read("hidden").get(1).value()));
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void schemaComesFromAPipeButNotFromOtherJson(@TempDir Path directory) throws Exception {
+    Path pipe = directory.resolve("pipe.json");
+    assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+    var writing = new FutureTask<>(() -> Files.writeString(pipe, "{\"type\":\"string\"}\n\n"));
+    new Thread(writing).start();
+    register("", "piped-value " + pipe);
+    writing.get();
+    exits(
+        0,
+        "piped is new. Did you mean piped-value",
+        "\"int\"",
+        "schema create piped - --type avro");
+    Path file = directory.resolve("other.json");
+    exits(
+        2,
+        "in the field \"schema\"",
+        "",
+        "schema create s " + Files.writeString(file, "{\"schema\":\"{}\"}"));
+    exits(2, "usual keywords", "", "schema create s " + Files.writeString(file, "{\"total\":1}"));
+    register("", "map " + Files.writeString(file, "{\"additionalProperties\":false}"));
+  }
+
+  private static int register(String input, String arguments) throws Exception {
+    return ApiJson.MAPPER
+        .readTree(ok(input, "schema create --json " + arguments))
+        .path("id")
+        .asInt();
   }
 
   @Test
@@ -502,16 +739,17 @@ class RecordCommandsTest {
         "Line 2: The value does not match.* Sent 1 record",
         "\"a\"={\"total\":1}\n\"b\"={}",
         "produce orders --key-separator = --key-format schema --value-format schema");
-    // The union's second branch, which JSON does not show.
+    // The union's second branch, which the number alone does not show.
     ok("00%08x0204".formatted(id), "produce orders --value-format hex");
     assertEquals("00%08x0002".formatted(id), hex(read("orders").get(0).value()));
-    assertEquals("\"a\"|{\"total\":1}\nnull|{\"total\":2}\n", ok("", "consume orders -e -K |"));
+    assertEquals(
+        "\"a\"|{\"total\":1}\nnull|{\"total\":{\"long\":2}}\n", ok("", "consume orders -e -K |"));
 
     String json = ok("", "consume orders -e --json");
     ok(json, "produce orders2 --json");
     assertEquals(dump("orders"), dump("orders2"));
-    ok(json.replace("\"total\":2", "\"total\":3"), "produce orders2 --json");
-    assertEquals("{\"total\":3}\n", ok("", "consume orders2 -e --where value.total>2"));
+    ok(json.replace("\"long\":2", "\"long\":3"), "produce orders2 --json");
+    assertEquals("{\"total\":{\"long\":3}}\n", ok("", "consume orders2 -e --where value.total>2"));
 
     String down = "http://127.0.0.1:" + FreePorts.free();
     assertEquals(
@@ -519,7 +757,14 @@ class RecordCommandsTest {
     ok("", "consume orders -e --raw --schema-registry " + down);
     assertEquals(
         json, ok("", "consume orders -e --json --schema-registry " + down + ",http://" + registry));
-    ok("plain", "produce orders");
+    exits(
+        0,
+        "without a schema, but the registry has the subject orders-value",
+        "plain",
+        "produce orders");
+    assertFalse(
+        exits(0, "", "plain", "produce orders --value-format text").err().contains("Warning"));
+    exits(0, "^castellan: Sent 1 record", "plain", "produce orders --schema-registry " + down);
     exits(
         1,
         "Offset 2 of orders-0: .*names no schema",
@@ -535,7 +780,10 @@ class RecordCommandsTest {
     String bill = "syntax = \"proto3\"; import \"money.proto\"; message Bill { Money sum = 1; }";
     String changed = bill.replace("Money sum", "int32 sum");
     String rest = " a/b - --type protobuf --reference money.proto=money";
-    exits(0, "no version to compare", bill, "schema check" + rest);
+    exits(1, "no version to compare.* add --allow-new", bill, "schema check" + rest);
+    exits(0, "no version to compare", bill, "schema check --allow-new" + rest);
+    exits(1, "Did you mean money", bill, "schema check" + rest.replace("a/b", "monye"));
+    exits(0, "no version. Did you mean money", "", "schema compatibility monye");
     exits(1, "not valid", "message", "schema check" + rest);
     assertEquals(ok(bill, "schema create" + rest), ok(bill, "schema create" + rest + ":1"));
     assertTrue(exits(1, "", changed, "schema check" + rest).out().contains("not compatible"));
@@ -572,6 +820,20 @@ class RecordCommandsTest {
         "consume t --from yesterday",
         "consume t --from 5 --until 2",
         "consume t -n 0",
+        "consume t --join",
+        "consume t -g g --join -p 0",
+        "consume t -g g\r",
+        "consume t --regex=",
+        "consume t -f avro",
+        "consume t -f %s",
+        "consume t -f %v%",
+        "consume t -f %v\\q",
+        "consume t -f %v{json}",
+        "consume t -f %h{%k",
+        "consume t -f %h{%o}",
+        "consume t -f %v --json",
+        "produce t --new-timestamps",
+        "schema create s\r - --type avro",
         "consume t --where value.",
         "consume t --regex (",
         "consume t --schema-registry localhost",

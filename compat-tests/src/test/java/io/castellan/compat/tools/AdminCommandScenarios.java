@@ -280,6 +280,100 @@ interface AdminCommandScenarios {
   }
 
   @Test
+  default void aListOfNamesMeansEachOfThem() throws Exception {
+    expect(
+        0, "Created 4 ACLs", "acl create --deny-principal cy,di --operation read --group x,y -y");
+    expect(0, "User:cy,di * allow", "acl create --principal cy\\,di --operation read --group x");
+    assertEquals(
+        List.of("User:cy", "User:di"),
+        json("acl list --deny-principal cy,User:di --group y").findValuesAsText("principal"));
+    expect(2, "case-sensitive", "acl delete --principal user:cy --if-exists -y");
+    expect(0, "Deleted 1 ACL", "acl delete --principal cy,di -y"); // the one with that very name
+    expect(2, "None of them is for User:dy", "acl delete --principal cy,dy");
+    expect(0, "Deleted 4 ACLs", "acl delete --principal cy,di -y");
+    expect(2, "but there is guest", "user delete nobody,guest --if-exists -y");
+    expect(2, "without User:", "user delete User:guest --if-exists -y");
+  }
+
+  @Test
+  default void trimDeletesExactlyWhatItShows() throws Exception {
+    long firstMs = fill("trimmed");
+    String time = "topic trim trimmed --before " + Instant.ofEpochMilli(firstMs + 1_500);
+    expect(2, "0 0 2 10 2 1 0 2 10 2", time);
+    expect(0, "would delete 4 records", time + " --dry-run -y");
+    expect(2, "own offsets", "topic trim trimmed --before 5 -y");
+    expect(1, "ends at offset 10", "topic trim trimmed --before 11 -p all -y");
+    expect(1, "no partition 2", "topic trim trimmed --before 5 -p 1,2 -y");
+    assertEquals(List.of("0", "0"), json("topic describe trimmed").findValuesAsText("startOffset"));
+
+    expect(0, "Deleted 4 records", time + " -y");
+    assertEquals(3, json("topic trim-prefix trimmed --before 5 -p 1 -y").path("records").asInt());
+    assertEquals(List.of("2", "5"), json("topic describe trimmed").findValuesAsText("startOffset"));
+    expect(0, "Deleted 0 records", "topic trim trimmed --before 1d");
+    expect(0, "Deleted 13 records", "topic trim trimmed --before 1s -y");
+    expect(0, "has no effect", "topic create kept -c cleanup.policy=compact -c retention.ms=1d");
+    expect(1, "includes delete", "topic trim kept --before end");
+  }
+
+  @Test
+  default void userSeesWhatItMayOfATopic() throws Exception {
+    fill("sized");
+    cluster().succeed("topic", "create", "blank");
+    JsonNode sizes = json("topic list --sizes blank sized");
+    assertEquals(List.of("sized", "blank"), sizes.findValuesAsText("name"));
+    assertEquals(json("topic describe sized").path("sizeBytes"), sizes.at("/0/diskBytes"));
+
+    expect(0, "Created", "acl create --principal guest --operation describe --topic sized");
+    CliToolResult shown = cluster().run(SecuredCluster.GUEST, "", "topic", "describe", "sized");
+    CliToolResult hidden = cluster().run(SecuredCluster.GUEST, "", "topic", "list", "--sizes");
+    expect(0, "Deleted", "acl delete --topic sized -y");
+    assertEquals(0, shown.exitCode(), shown::toString);
+    assertTrue(
+        shown.out().contains("PARTITION") && shown.err().contains("DescribeConfigs"),
+        shown::toString);
+    assertEquals(1, hidden.exitCode(), hidden::toString);
+    assertTrue(hidden.err().contains("Describe permission on the cluster"), hidden::toString);
+  }
+
+  @Test
+  default void provisioningDoesWhatItsDryRunShows(@TempDir Path directory) throws Exception {
+    Files.writeString(directory.resolve("password"), "secret");
+    Path file = directory.resolve("wanted.yaml");
+    String wanted =
+        """
+        topics: [{name: planned, partitions: %s, config: {%s, min.cleanable.dirty.ratio: .50}}]
+        users: [{name: planner, passwordFile: password}]
+        acls: [{principal: planner, operations: read, topic: planned}]
+        """;
+    String dryRun = "provision --dry-run " + file;
+    Files.writeString(file, wanted.formatted(1, "retention.ms: 2d"));
+    expect(3, "3 to create, 0 to alter, 0 unchanged", dryRun);
+    expect(0, "3 created, 0 altered", "provision " + file);
+    expect(0, "0 to create, 0 to alter, 3 unchanged", dryRun);
+
+    Files.writeString(file, wanted.formatted(2, "retention.ms: 1d"));
+    expect(
+        3, "and would be 86400000 (1 d). partitions is 1, and would be 2. If this lowers", dryRun);
+    assertEquals("172800000", config("planned", "retention.ms"));
+    expect(0, "and is 86400000 (1 d). partitions was 1, and is 2.", "provision " + file);
+    Files.writeString(
+        file, "topics: [{name: planned, config: &c {wrong: 1}}, {name: unborn, config: *c}]");
+    expect(1, "0 to create, 0 to alter, 0 unchanged, 2 refused", dryRun);
+  }
+
+  @Test
+  default void provisioningMayGrantItsOwnPermissions(@TempDir Path directory) throws Exception {
+    expect(0, "Created", "acl create --principal guest --cluster --operation alter");
+    Path file =
+        Files.writeString(
+            directory.resolve("wanted.yaml"),
+            "{topics: [{name: own}], acls: [{principal: guest, operations: all, topic: own}]}");
+    CliToolResult result = cluster().run(SecuredCluster.GUEST, "", "provision", file.toString());
+    expect(0, "Deleted", "acl delete --principal guest -y");
+    assertTrue(result.out().contains("2 created"), result::toString);
+  }
+
+  @Test
   default void userDeletesAllItsOwnAcls() throws Exception {
     expect(
         0,

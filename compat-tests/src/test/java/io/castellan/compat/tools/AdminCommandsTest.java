@@ -7,7 +7,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs on Castellan what {@link SecuredCommandsTest} runs on Apache Kafka. */
-class AdminCommandsTest implements AdminCommandScenarios {
+class AdminCommandsTest implements AdminCommandScenarios, ClusterCommandScenarios {
   private static SecuredCluster cluster;
 
   @BeforeAll
@@ -23,5 +23,10 @@ class AdminCommandsTest implements AdminCommandScenarios {
   @Override
   public SecuredCluster cluster() {
     return cluster;
+  }
+
+  @Override
+  public String software() {
+    return "Castellan";
   }
 }

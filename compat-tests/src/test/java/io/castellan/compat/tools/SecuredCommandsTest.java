@@ -10,6 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -28,12 +30,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the everyday commands on a secured Apache Kafka, and reads back what they write with
  * Apache's clients. The tests share the broker, so each uses names of its own.
  */
-class SecuredCommandsTest implements AdminCommandScenarios {
+class SecuredCommandsTest implements AdminCommandScenarios, ClusterCommandScenarios {
   private static SecuredCluster cluster;
 
   @BeforeAll
@@ -51,6 +55,11 @@ class SecuredCommandsTest implements AdminCommandScenarios {
   @Override
   public SecuredCluster cluster() {
     return cluster;
+  }
+
+  @Override
+  public String software() {
+    return "Kafka 4.4+";
   }
 
   // The standalone registry
@@ -118,6 +127,42 @@ class SecuredCommandsTest implements AdminCommandScenarios {
     }
     var unknown = cluster.run(SecuredCluster.ADMIN, "", "schema", "list");
     assertTrue(unknown.err().contains("No schema registry is known"), unknown::err);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void consumeJoinsTheGroupOfJavasConsumer(String protocol) throws Exception {
+    String name = "joined-" + protocol;
+    cluster.succeed("topic", "create", name, "-p", "2");
+    String records = "{\"partition\":0,\"value\":0}\n{\"partition\":1,\"value\":1}\n";
+    assertEquals(
+        0, cluster.run(SecuredCluster.ADMIN, records, "produce", name, "--json").exitCode());
+    Map<String, Object> config = cluster.clientConfig();
+    config.putAll(
+        Map.of("group.id", name, "group.protocol", protocol, "enable.auto.commit", false));
+    if (protocol.equals("classic")) {
+      config.put("heartbeat.interval.ms", 100);
+    }
+    try (var consumer =
+        new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      consumer.subscribe(List.of(name));
+      Await.until(
+          "an assignment",
+          () ->
+              consumer.poll(Duration.ofMillis(50)).isEmpty() && consumer.assignment().size() == 2);
+      var command =
+          new FutureTask<>(() -> cluster.succeed("consume", name, "-g", name, "--join", "-e"));
+      new Thread(command).start();
+      Await.until(
+          "the command's end",
+          Duration.ofSeconds(60),
+          () -> consumer.poll(Duration.ofMillis(50)).isEmpty() && command.isDone());
+      assertEquals(
+          Map.of(
+              new TopicPartition(name, Integer.parseInt(command.get().strip())),
+              new OffsetAndMetadata(1)),
+          cluster.admin().listConsumerGroupOffsets(name).partitionsToOffsetAndMetadata().get());
+    }
   }
 
   // Health

@@ -9,9 +9,12 @@ import io.castellan.server.Node;
 import io.castellan.server.cli.Profiles;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.config.env.PropertiesEscapes;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tool.commandtree.CommandTree;
 import java.io.IOException;
@@ -19,8 +22,10 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ObjIntConsumer;
 
 /**
  * The training run from which the JVM creates a class data archive or, from Java 25 on, an
@@ -30,6 +35,7 @@ import java.util.Map;
 public final class ClassArchive {
   static final int TIMEOUT_MS = 60_000;
   private static final String HOST = "127.0.0.1";
+  private static final String JAAS_PROPERTY = "java.security.auth.login.config";
 
   private ClassArchive() {}
 
@@ -40,8 +46,16 @@ public final class ClassArchive {
    *     classes; method profiles need some thousand repetitions
    */
   public static void main(String[] arguments) throws Exception {
-    Path dir = Path.of(arguments[0]);
     int repetitions = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 1;
+    train(Path.of(arguments[0]), repetitions, (protocol, port) -> {});
+  }
+
+  /** Tells {@code onListening} of each server's port, and keeps the server until that returns. */
+  static void train(Path dir, int repetitions, ObjIntConsumer<String> onListening)
+      throws Exception {
+    // A dynamic config could otherwise name a provider that reads the operator's files.
+    System.setProperty("org.apache.kafka.automatic.config.providers", "none");
+    var login = ClassArchiveLogin.random();
     int zooKeeperPort;
     int kafkaPort;
     try (ServerSocket first = reservePort();
@@ -49,71 +63,96 @@ public final class ClassArchive {
       zooKeeperPort = first.getLocalPort();
       kafkaPort = second.getLocalPort();
     }
-    Node node = start(dir, zooKeeperPort, kafkaPort);
-    var config = new BrokerClientConfig("training", TIMEOUT_MS, TIMEOUT_MS, 2 << 20);
+    Path jaas = Files.writeString(dir.resolve("jaas.conf"), login.zooKeeperJaas());
+    System.setProperty(JAAS_PROPERTY, jaas.toString());
+    Node node = start(dir, zooKeeperPort, kafkaPort, login);
     try (node;
         NettyTransport transport = NettyTransport.open("training", 1);
-        var client =
-            new BlockingKafkaClient(
-                transport, Codecs.interpreted(), new HostPort(HOST, kafkaPort), config)) {
-      ClassArchiveZooKeeperWorkload.run(transport, HOST, zooKeeperPort, repetitions);
+        var client = connect(transport, kafkaPort, login)) {
+      ClassArchiveZooKeeperWorkload.run(transport, HOST, zooKeeperPort, repetitions, login);
       Uuid topicId = new ClassArchiveKafkaWorkload(client).run(repetitions);
       new ClassArchiveGroupWorkload(client).run(topicId);
-      runCommands(dir, kafkaPort);
+      runCommands(dir, kafkaPort, login);
+      onListening.accept("zookeeper", zooKeeperPort);
+      onListening.accept("kafka", kafkaPort);
     }
-    Map<String, String> kraft =
-        Map.of(
-            "process.roles",
-            "broker,controller",
-            "node.id",
-            "1",
-            "controller.quorum.bootstrap.servers",
-            HOST + ":" + zooKeeperPort,
-            "controller.listener.names",
-            "CONTROLLER",
-            "listeners",
-            "PLAINTEXT://%s:%d,CONTROLLER://%s:%d".formatted(HOST, kafkaPort, HOST, zooKeeperPort),
-            "log.dirs",
-            dir.resolve("kraft").toString());
-    Node formatted = Node.start(KraftConfig.of(kraft));
+    System.clearProperty(JAAS_PROPERTY);
+    Node formatted = Node.start(kraftConfig(dir, zooKeeperPort, kafkaPort, login));
     try (formatted;
         NettyTransport transport = NettyTransport.open("training", 1);
-        var client =
-            new BlockingKafkaClient(
-                transport, Codecs.interpreted(), new HostPort(HOST, kafkaPort), config)) {
+        var client = connect(transport, kafkaPort, login)) {
       var unused = new ClassArchiveKafkaWorkload(client).run(1);
+      onListening.accept("kafka", zooKeeperPort);
+      onListening.accept("kafka", kafkaPort);
     }
-    Node.start(KraftConfig.of(kraft)).close(); // Only a restart reads the metadata log.
-    ClassArchiveAmqpWorkload.run(dir.resolve("amqp").toAbsolutePath(), kafkaPort, repetitions);
+    // Only a restart reads the metadata log.
+    Node.start(kraftConfig(dir, zooKeeperPort, kafkaPort, login)).close();
+    ClassArchiveAmqpWorkload.run(
+        dir.resolve("amqp").toAbsolutePath(), kafkaPort, repetitions, login, onListening);
   }
 
-  private static Node start(Path dir, int zooKeeperPort, int kafkaPort) throws Exception {
+  private static Node start(Path dir, int zooKeeperPort, int kafkaPort, ClassArchiveLogin login)
+      throws Exception {
     Path zooCfg =
         Files.write(
             dir.resolve("zoo.cfg"),
             List.of(
                 "dataDir=" + dir.resolve("zookeeper"),
                 "clientPort=" + zooKeeperPort,
-                "clientPortAddress=" + HOST));
+                "clientPortAddress=" + HOST,
+                "authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
+                "sessionRequireClientSASLAuth=true"));
+    Map<String, String> keys = login.brokerKeys("sasl_plaintext");
+    keys.put("log.dirs", dir.resolve("kafka").toString());
+    keys.put("listeners", "SASL_PLAINTEXT://" + HOST + ":" + kafkaPort);
+    keys.put("offsets.topic.num.partitions", "1");
+    keys.put("offsets.topic.replication.factor", "1");
+    keys.put("group.initial.rebalance.delay.ms", "0");
+    keys.put("zookeeper.connect", HOST + ":" + zooKeeperPort);
     Path properties =
-        Files.write(
-            dir.resolve("server.properties"),
-            List.of(
-                "log.dirs=" + dir.resolve("kafka"),
-                "listeners=PLAINTEXT://" + HOST + ":" + kafkaPort,
-                "offsets.topic.num.partitions=1",
-                "offsets.topic.replication.factor=1",
-                "group.initial.rebalance.delay.ms=0",
-                "zookeeper.connect=" + HOST + ":" + zooKeeperPort));
+        Files.writeString(dir.resolve("server.properties"), PropertiesEscapes.format(keys));
     return ClassArchiveServerLauncher.start(
         List.of("--zoo-cfg", zooCfg.toString(), "--server-properties", properties.toString()));
   }
 
+  private static KraftConfig kraftConfig(
+      Path dir, int controllerPort, int kafkaPort, ClassArchiveLogin login) {
+    Map<String, String> keys = login.brokerKeys("sasl_plaintext", "controller");
+    keys.put("process.roles", "broker,controller");
+    keys.put("node.id", "1");
+    keys.put("controller.quorum.bootstrap.servers", HOST + ":" + controllerPort);
+    keys.put("controller.listener.names", "CONTROLLER");
+    keys.put("sasl.mechanism.controller.protocol", "PLAIN");
+    keys.put(
+        "listeners",
+        "SASL_PLAINTEXT://%s:%d,CONTROLLER://%s:%d"
+            .formatted(HOST, kafkaPort, HOST, controllerPort));
+    keys.put(
+        "listener.security.protocol.map",
+        "SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT");
+    keys.put("log.dirs", dir.resolve("kraft").toString());
+    return KraftConfig.of(keys);
+  }
+
+  private static BlockingKafkaClient connect(
+      NettyTransport transport, int port, ClassArchiveLogin login) throws IOException {
+    Codecs codecs = Codecs.interpreted();
+    var security = KafkaClientSecurityConfig.of(login.clientKeys());
+    return new BlockingKafkaClient(
+        transport.withSecurity(ClientSecurityInitializer.of(security, codecs)),
+        codecs,
+        new HostPort(HOST, port),
+        new BrokerClientConfig("training", TIMEOUT_MS, TIMEOUT_MS, 2 << 20));
+  }
+
   /** The commands use the same archive. */
-  private static void runCommands(Path dir, int port) throws IOException, InterruptedException {
+  private static void runCommands(Path dir, int port, ClassArchiveLogin login)
+      throws IOException, InterruptedException {
     Map<String, String> environment =
         Map.of("XDG_CONFIG_HOME", dir.toString(), Profiles.VARIABLE, "training");
-    new Profiles(environment).replace("training", Map.of("bootstrap.servers", HOST + ":" + port));
+    Map<String, String> profile = new HashMap<>(login.clientKeys());
+    profile.put("bootstrap.servers", HOST + ":" + port);
+    new Profiles(environment).replace("training", profile);
     System.setProperty("castellan.transport", "nio"); // as KafkaTools does
     for (String line : List.of("topic list", "topic list --json")) {
       if (CommandTree.run(List.of(line.split(" ")), Terminal.silent(), environment) != 0) {

@@ -36,6 +36,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.ObjIntConsumer;
 
 /** The AMQP part of the training run: starts a node, and sends messages through a durable queue. */
 final class ClassArchiveAmqpWorkload {
@@ -50,7 +51,13 @@ final class ClassArchiveAmqpWorkload {
     this.socket = socket;
   }
 
-  static void run(Path dir, int port, int repetitions) throws Exception {
+  static void run(
+      Path dir,
+      int port,
+      int repetitions,
+      ClassArchiveLogin login,
+      ObjIntConsumer<String> onListening)
+      throws Exception {
     Path conf =
         Files.write(
             Files.createDirectories(dir).resolve("rabbitmq.conf"),
@@ -58,6 +65,9 @@ final class ClassArchiveAmqpWorkload {
                 "castellan.default_ip = 127.0.0.1",
                 "listeners.tcp.default = " + port,
                 "management.tcp.port = 0",
+                "default_user = " + ClassArchiveLogin.USER,
+                "default_pass = " + login.password(),
+                "anonymous_login_user = none",
                 "disk_free_limit.absolute = 0"));
     Map<String, String> variables =
         Map.of(
@@ -75,21 +85,25 @@ final class ClassArchiveAmqpWorkload {
           new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), port));
       socket.setTcpNoDelay(true);
       socket.setSoTimeout(ClassArchive.TIMEOUT_MS);
-      new ClassArchiveAmqpWorkload(socket).exchangeMessages(repetitions);
+      new ClassArchiveAmqpWorkload(socket).exchangeMessages(repetitions, login);
       // A health check starts a JVM every few seconds.
       PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
       new CliTool(
               "rabbitmq-diagnostics", variables, InputStream.nullInputStream(), nowhere, nowhere)
           .run(List.of("check_local_alarms"));
+      onListening.accept("amqp", port);
     }
   }
 
-  private void exchangeMessages(int count) throws IOException {
+  private void exchangeMessages(int count, ClassArchiveLogin login) throws IOException {
     socket.getOutputStream().write(ProtocolHeader.supported());
     receive();
     call(
         new ConnectionMethod.StartOk(
-            FieldTable.EMPTY, "PLAIN", "\0guest\0guest".getBytes(UTF_8), "en_US"));
+            FieldTable.EMPTY,
+            "PLAIN",
+            ("\0" + ClassArchiveLogin.USER + "\0" + login.password()).getBytes(UTF_8),
+            "en_US"));
     send(new ConnectionMethod.TuneOk(CHANNEL, FRAME_MAX, 0));
     call(new ConnectionMethod.Open("/"));
     call(new ChannelMethod.Open());

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.server.zkclient.ZkSessionCredentials;
@@ -37,7 +38,9 @@ final class ClassArchiveZooKeeperWorkload implements ZkSessionEventListener {
   /**
    * Sends a health check, and then creates, reads, updates and deletes the given number of znodes.
    */
-  static void run(NettyTransport transport, String host, int port, int znodes) throws IOException {
+  static void run(
+      NettyTransport transport, String host, int port, int znodes, ClassArchiveLogin login)
+      throws IOException {
     try (Socket socket = new Socket(host, port)) {
       socket.setSoTimeout(TIMEOUT_MS);
       socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
@@ -48,7 +51,10 @@ final class ClassArchiveZooKeeperWorkload implements ZkSessionEventListener {
     try (ZkClient client =
         ZkClient.start(
             ZkClientConnectionConfig.tcp(transport, List.of(new InetSocketAddress(host, port))),
-            new ZkClientSettings("", TIMEOUT_MS).withMaxInFlight(PIPELINED_ZNODES),
+            new ZkClientSettings("", TIMEOUT_MS)
+                .withMaxInFlight(PIPELINED_ZNODES)
+                .withLogin(
+                    ZkClientSaslLoginLoader.digestMd5(ClassArchiveLogin.USER, login.password())),
             callbacks,
             load)) {
       load.connected.orTimeout(TIMEOUT_MS, MILLISECONDS).join();

@@ -14,6 +14,7 @@ import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -58,7 +59,7 @@ public final class KafkaTools {
         new PrintStream(new FileOutputStream(FileDescriptor.err), false, StandardCharsets.UTF_8);
     var terminal =
         new Terminal(
-            System.in, out, err, Boolean.getBoolean("castellan.stdin.terminal"), displayed);
+            standardInput(), out, err, Boolean.getBoolean("castellan.stdin.terminal"), displayed);
     System.setOut(err); // No log line or library may write into the data.
     if (!LOGGING.contains(words.get(0))
         && System.getProperty("castellan.log.level", "ERROR").equals("ERROR")) {
@@ -78,6 +79,23 @@ public final class KafkaTools {
       exitCode = Math.max(exitCode, CommandRunner.EXIT_FAILURE);
     }
     System.exit(exitCode);
+  }
+
+  private static InputStream standardInput() {
+    if (!Boolean.getBoolean("castellan.stdin.closed")) {
+      return System.in;
+    }
+    return new InputStream() {
+      @Override
+      public int read() throws IOException {
+        throw new IOException("standard input is closed");
+      }
+
+      @Override
+      public int read(byte[] bytes, int offset, int length) throws IOException {
+        return read();
+      }
+    };
   }
 
   private static int run(List<String> words, Terminal terminal) throws InterruptedException {

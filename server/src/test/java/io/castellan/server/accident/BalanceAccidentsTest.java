@@ -10,9 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
+import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.server.balance.AutoBalancer;
 import io.castellan.server.balance.BalanceGoal;
 import io.castellan.server.balance.BalancePlan;
@@ -21,6 +24,7 @@ import io.castellan.server.balance.BalanceState;
 import io.castellan.server.balance.LoadSnapshot;
 import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.QuorumProbe;
+import io.castellan.server.balance.ReassignmentCalls;
 import io.castellan.server.balance.RunCanceller;
 import io.castellan.server.balance.RunProgress;
 import io.castellan.server.balance.core.ClusterLoad;
@@ -34,14 +38,20 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.admin.AdminError;
+import io.castellan.server.kafkaclient.admin.AdminResult;
 import io.castellan.server.kafkaclient.admin.ConfigAdmin;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
+import io.castellan.server.kafkaclient.admin.PartitionCalls;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -587,6 +597,90 @@ class BalanceAccidentsTest {
 
     Await.eventually(() -> assertEquals(Set.of(), cluster.moving()));
     Await.eventually(() -> assertEquals(Set.of(), cluster.leftovers()));
+  }
+
+  /** Returns a client for which the requests of an API fail in each partition. */
+  private ClusterClient refusing(BalanceSite cluster, ApiKey api) {
+    return client(
+        cluster,
+        (broker, call) -> {
+          if (call.api() != api) {
+            return call;
+          }
+          // The broker gets a request that changes nothing.
+          Object request = call.request().apply(call.maxVersion());
+          Map<PartitionId, AdminError> errors = new TreeMap<>();
+          AdminError error = AdminError.of(ErrorCode.POLICY_VIOLATION.code(), null);
+          if (request instanceof ElectLeaders.Request election) {
+            requireNonNull(election.topicPartitions())
+                .forEach(
+                    topic ->
+                        topic
+                            .partitions()
+                            .forEach(i -> errors.put(new PartitionId(topic.topic(), i), error)));
+          } else if (request instanceof AlterPartitionReassignments.Request change) {
+            change
+                .topics()
+                .forEach(
+                    topic ->
+                        topic
+                            .partitions()
+                            .forEach(
+                                each ->
+                                    errors.put(
+                                        new PartitionId(topic.name(), each.partitionIndex()),
+                                        error)));
+          }
+          return PartitionCalls.reassignments(1_000)
+              .map(any -> new AdminResult<>(errors, AdminError.NONE));
+        });
+  }
+
+  @Test
+  void refusedCancellationSkippedMoveAndFailedElectionAreNoSuccess() throws Exception {
+    BalanceSite cluster = grown(true);
+    cluster.run("rebalance --execute " + CRAWL).awaitMoves().kill();
+    ClusterClient denied = refusing(cluster, ApiKey.ALTER_PARTITION_REASSIGNMENTS);
+    expectFailure(
+        cluster.threads.submit(() -> RunCanceller.cancel(denied, notice -> {})),
+        "is not cancelled");
+    assertFalse(cluster.moving().isEmpty());
+    cluster.run("rebalance --cancel").expect(0, "Undid");
+    cluster.expectAtRest();
+
+    ClusterClient client = refusing(cluster, ApiKey.ELECT_LEADERS);
+    BalancePlan plan = plan(client, BalanceGoal.REBALANCE);
+    Move taken = plan.moves().get(0);
+    PartitionId id = taken.partition();
+    List<Integer> reordered =
+        List.of(taken.from().get(0), taken.from().get(2), taken.from().get(1));
+    ReassignmentCalls.start(client, List.of(new Move(id, taken.from(), reordered)));
+    Await.eventually(
+        () -> assertEquals(reordered, new LoadSnapshot(client).load().partition(id).replicas()));
+    cluster.expectAtRest();
+    Future<?> run =
+        cluster.threads.submit(new BalanceRun(client, plan, 50 << 20, 1_000, notice -> {})::finish);
+    expectFailure(run, "is incomplete. It skipped " + id);
+    cluster.expectAtRest();
+
+    ClusterLoad.Partition led = new LoadSnapshot(client).load().partition(id);
+    List<Integer> rotated = new ArrayList<>(led.replicas());
+    Collections.rotate(rotated, rotated.get(2) == led.leader() ? 2 : 1);
+    BalancePlan last = plan(client, BalanceGoal.REBALANCE);
+    BalancePlan reorder =
+        new BalancePlan(
+            last.goal(),
+            last.limits(),
+            last.cluster(),
+            List.of(new Move(id, led.replicas(), rotated)),
+            List.of(),
+            List.of(),
+            null);
+    expectFailure(
+        cluster.threads.submit(
+            new BalanceRun(client, reorder, 50 << 20, 1_000, notice -> {})::finish),
+        "is incomplete. The preferred leader does not lead");
+    cluster.run("rebalance --execute").expect(0, COMPLETE);
   }
 
   @Test

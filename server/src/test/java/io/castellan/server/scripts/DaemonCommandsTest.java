@@ -415,6 +415,22 @@ class DaemonCommandsTest {
   }
 
   @Test
+  void namesTheOtherInstallationThatRunsTheSameFile() throws Exception {
+    try (MockReleaseDirectory other = new MockReleaseDirectory(dir.resolve("two"))) {
+      long pid = other.startDaemon("castellan", "start", "--server-properties", first);
+
+      for (String command : List.of("stop", "restart", "status")) {
+        ScriptResult result = release.run("castellan", command, "--server-properties", first);
+        assertEquals(command.equals("status") ? 4 : 1, result.exitCode(), result::toString);
+        assertTrue(result.err().contains("Use " + dir.resolve("two")), result::toString);
+      }
+      release.succeed("castellan", "stop", "--server-properties", second);
+
+      assertTrue(isRunning(pid));
+    }
+  }
+
+  @Test
   void startCommandReportsThatServerIsWaitingForQuorum() throws Exception {
     write(release.java.resolve("progress"), "configured by /etc/logback.xml\nno quorum\n");
     release.environment.put("CASTELLAN_START_TIMEOUT", "1000");
@@ -424,5 +440,47 @@ class DaemonCommandsTest {
 
     assertTrue(result.err().contains("waiting for a ZooKeeper quorum"), result.err());
     assertTrue(result.err().contains("the log that /etc/logback.xml configures"), result.err());
+  }
+
+  @Test
+  void startCommandDoesNotMentionZooKeeperToAKraftNode() throws Exception {
+    write(release.java.resolve("progress"), "no quorum\n");
+    release.environment.put("CASTELLAN_START_TIMEOUT", "1000");
+
+    String err = release.succeed("castellan", "start", "--server-properties", second).err();
+
+    assertTrue(err.contains("waiting for the controller quorum"), err);
+    assertFalse(err.contains("ZooKeeper"), err);
+  }
+
+  /** BusyBox's grep -F sees a command line only up to its first zero byte. */
+  @Test
+  void stopCommandFindsDaemonWithBusyBoxGrep() throws Exception {
+    try (var odd = new MockReleaseDirectory(dir.resolve("two"), "my [old] castellan^$")) {
+      String grep =
+          """
+          #!/usr/bin/env bash
+          [[ $1 != -*F* || $* != */cmdline* ]] && PATH=${PATH#*:} exec grep "$@"
+          """;
+      assertTrue(write(dir.resolve("busybox/grep"), grep).toFile().setExecutable(true));
+      odd.environment.put("PATH", dir.resolve("busybox") + ":" + System.getenv("PATH"));
+      long pid = odd.startDaemon("castellan", "start", "--zoo-cfg", first);
+
+      odd.succeed("castellan", "stop");
+
+      assertFalse(isRunning(pid));
+    }
+  }
+
+  @Test
+  void ignoredOptionAndTimeoutWithAUnitAreNamed() throws Exception {
+    String err =
+        release.succeed("castellan", "stop", "--zoo-cfg", first, "--zoo-cfg", second).err();
+    assertTrue(err.contains("--zoo-cfg is given twice"), err);
+
+    release.environment.put("CASTELLAN_STOP_TIMEOUT", "2m");
+    ScriptResult result = release.run("castellan", "stop");
+    assertEquals(2, result.exitCode());
+    assertTrue(result.err().contains("must be a number of seconds"), result.err());
   }
 }

@@ -1,9 +1,11 @@
 package io.castellan.server.scripts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -142,6 +144,29 @@ class ToolJvmOptionsTest {
         release
             .arguments()
             .containsAll(List.of("-Xshare:auto", "-XX:TieredStopAtLevel=4", "consume", "t")));
+  }
+
+  @Test
+  void otherSpellingOfConsumeGetsTheSameOptions() throws Exception {
+    release.succeed("castellan", "consume", "t");
+    List<String> expected = release.arguments();
+
+    release.succeed("castellan", "topic", "consume", "t");
+
+    assertEquals(expected, release.arguments());
+  }
+
+  @Test
+  void commandLearnsThatItsInputIsClosed() throws Exception {
+    String flag = "-Dcastellan.stdin.closed=true";
+    release.succeed("castellan", "produce", "t");
+    assertFalse(release.arguments().contains(flag));
+
+    Path script = release.home.resolve("bin/closed");
+    Files.writeString(script, "#!/bin/sh\nexec \"${0%/*}/castellan\" produce t <&-\n");
+    assertTrue(script.toFile().setExecutable(true));
+    release.succeed("closed");
+    assertTrue(release.arguments().contains(flag));
   }
 
   private String serverOptionsOf(String command) throws Exception {

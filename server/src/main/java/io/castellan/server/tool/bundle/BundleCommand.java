@@ -71,6 +71,9 @@ public final class BundleCommand implements CommandAction {
     if (logMib < 1 || logMib > MAX_LOG_MIB) {
       throw new ConfigException("--log-size must be from 1 to " + MAX_LOG_MIB);
     }
+    if (file != null && file.toString().matches("-|.*\\.(tar|tgz|gz|xz|zst)")) {
+      throw new ConfigException("--output names a new ZIP file, such as bundle.zip");
+    }
     ClusterTarget target = cluster.resolve(call);
     Path home =
         LocalNode.homeOf(Path.of("").toAbsolutePath(), System.getProperty("java.class.path"));

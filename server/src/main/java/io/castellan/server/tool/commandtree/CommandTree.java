@@ -7,12 +7,17 @@ import io.castellan.server.cli.CommandRunner;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.UsageErrors;
 import io.castellan.server.command.AclCommand;
+import io.castellan.server.command.ClusterCommand;
+import io.castellan.server.command.ConfigCommand;
 import io.castellan.server.command.GroupCommand;
 import io.castellan.server.command.HealthCommand;
 import io.castellan.server.command.LagCommand;
+import io.castellan.server.command.LogLevelCommand;
 import io.castellan.server.command.ProfileCommand;
 import io.castellan.server.command.ProvisionCommand;
+import io.castellan.server.command.QuotaCommand;
 import io.castellan.server.command.TopicCommand;
+import io.castellan.server.command.TransactionCommand;
 import io.castellan.server.command.UserCommand;
 import io.castellan.server.command.records.ConsumeCommand;
 import io.castellan.server.command.records.ProduceCommand;
@@ -65,6 +70,11 @@ public final class CommandTree {
           "produce",
           "consume",
           "schema",
+          "cluster",
+          "config",
+          "log-level",
+          "quota",
+          "transaction",
           "health",
           "smoke-test",
           "bundle",
@@ -99,6 +109,11 @@ public final class CommandTree {
       case "produce" -> new ProduceCommand();
       case "consume" -> new ConsumeCommand();
       case "schema" -> new SchemaCommand();
+      case "cluster" -> new ClusterCommand();
+      case "config" -> new ConfigCommand();
+      case "log-level" -> new LogLevelCommand();
+      case "quota" -> new QuotaCommand();
+      case "transaction" -> new TransactionCommand();
       case "health" -> new HealthCommand();
       case "smoke-test" -> new SmokeTestCommand();
       case "bundle" -> new BundleCommand();
@@ -135,7 +150,16 @@ public final class CommandTree {
         }
       }
     }
-    return command;
+    return withAliases(command);
+  }
+
+  /** Adds rpk's spellings, {@code topic produce} and {@code topic consume}. */
+  static Object withAliases(Object command) {
+    return command instanceof TopicCommand
+        ? new CommandLine(command)
+            .addSubcommand(new ProduceCommand())
+            .addSubcommand(new ConsumeCommand())
+        : command;
   }
 
   /** Runs a command line without its first word, {@code castellan}, and returns the exit code. */

@@ -45,7 +45,8 @@ final class CompletionCommand implements CommandAction {
         "    castellan) subcommands='%s help' flags=--version ;;"
             .formatted(String.join(" ", CommandTree.names())));
     for (String name : CommandTree.JAVA_COMMANDS) {
-      add("castellan " + name, CommandLineParser.of(CommandTree.create(name)).getCommandSpec());
+      Object command = CommandTree.withAliases(CommandTree.create(name));
+      add("castellan " + name, CommandLineParser.of(command).getCommandSpec());
     }
     String scripted =
         CommandTree.SCRIPT_COMMANDS.stream()

@@ -9,6 +9,7 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.zkclient.ZkBrokerFinder;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -111,11 +112,16 @@ public final class CubTool {
           addresses = finder.endpoints(cluster.protocol());
         }
       }
-      var config = new BrokerClientConfig("cub", attemptMs(), attemptMs(), 1 << 20);
+      var config =
+          new BrokerClientConfig("cub", cluster.timeouts().waitingAtMost(attemptMs()), 1 << 20);
       try (var client = ClusterClient.open(transport, addresses, cluster.security(), config)) {
         int found = client.liveBrokers().size();
         if (found < expected) {
-          throw new IOException("expected %d brokers, but found %d".formatted(expected, found));
+          throw new IOException(
+              "expected "
+                  + NumberAndTimeFormatter.count(expected, "broker")
+                  + ", but found "
+                  + found);
         }
       }
     }

@@ -1,21 +1,20 @@
 package io.castellan.server.tool.init;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigFileCharsetDecoder;
 import io.castellan.server.config.TlsStore;
 import io.castellan.server.tls.TlsIdentity;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -81,15 +80,12 @@ final class CertificateOptions {
     validate(nodes.size());
     Instant expiry = Instant.now().plus(Duration.ofDays(days == null ? DEFAULT_DAYS : days));
     Map<PlannedNode, TlsIdentity> identities = new LinkedHashMap<>();
+    Map<Integer, TlsIdentity> read = new HashMap<>(); // A pipe can be read only once.
     for (PlannedNode node : nodes) {
       int index = certificates.size() == 1 ? 0 : identities.size();
       TlsIdentity identity =
           issuer == null
-              ? TlsIdentity.read(
-                  store(
-                      "The certificate's file",
-                      certificates.get(index),
-                      keys.isEmpty() ? "" : "\n" + keys.get(index)))
+              ? read.computeIfAbsent(index, this::readCertificate)
               : CertificateIssuer.server(
                   issuer,
                   node.name(),
@@ -102,6 +98,14 @@ final class CertificateOptions {
       identities.put(node, identity);
     }
     return identities;
+  }
+
+  private TlsIdentity readCertificate(int index) {
+    return TlsIdentity.read(
+        store(
+            "The certificate's file",
+            certificates.get(index),
+            keys.isEmpty() ? "" : "\n" + keys.get(index)));
   }
 
   private void validate(int nodes) {
@@ -127,16 +131,35 @@ final class CertificateOptions {
   }
 
   private TlsStore store(String description, Path file, String furtherFiles) {
+    String location = file + furtherFiles;
+    List<Path> files = location.lines().map(Path::of).toList();
+    String inline = "";
+    // A server's loader takes only regular files, but a key may come from a vault through a pipe.
+    if (isPem(file)
+        && files.stream().anyMatch(each -> Files.exists(each) && !Files.isRegularFile(each))) {
+      inline =
+          files.stream()
+              .flatMap(each -> ConfigFileCharsetDecoder.read(each).lines().stream())
+              .map(ConfigFileCharsetDecoder.Line::text)
+              .collect(Collectors.joining("\n"));
+    }
     return new TlsStore(
-        description, file + furtherFiles, isPem(file) ? "PEM" : "", password(), "", "", "");
+        description,
+        inline.isEmpty() ? location : "",
+        isPem(file) ? "PEM" : "",
+        password(),
+        "",
+        "",
+        inline);
   }
 
   /** Reads the file only once, because it may be a pipe. */
   private String password() {
     if (password == null && passwordFile != null) {
-      try (InputStream in = Files.newInputStream(passwordFile)) {
-        password = new String(in.readNBytes(4096), UTF_8).lines().findFirst().orElse("");
-      } catch (IOException e) {
+      try {
+        var lines = ConfigFileCharsetDecoder.read(passwordFile).lines();
+        password = lines.isEmpty() ? "" : lines.get(0).text();
+      } catch (ConfigException e) {
         throw new ConfigException(
             "--key-password-file: " + passwordFile + " does not exist, or cannot be read");
       }

@@ -60,16 +60,14 @@ public final class InitCommand implements CommandAction {
 
   @Option(
       names = "--hosts",
-      split = ",",
-      paramLabel = "HOST",
+      paramLabel = "HOST,...",
       description =
           "The name or address of each node, optionally with its Kafka port. A repeated host gets ports that are 100 higher.")
   private List<String> hosts = new ArrayList<>();
 
   @Option(
       names = "--add",
-      split = ",",
-      paramLabel = "HOST",
+      paramLabel = "HOST,...",
       description = "Write the files of further brokers.")
   private List<String> added = new ArrayList<>();
 
@@ -134,6 +132,8 @@ public final class InitCommand implements CommandAction {
 
   @Override
   public int run(Invocation call) throws IOException {
+    hosts = split("--hosts", hosts);
+    added = split("--add", added);
     validate();
     directory = directory.toAbsolutePath().normalize();
     requireUsable("--dir", directory);
@@ -146,6 +146,15 @@ public final class InitCommand implements CommandAction {
       }
     }
     return 0;
+  }
+
+  /** picocli would drop an empty last entry, and the cluster would have fewer nodes than meant. */
+  private static List<String> split(String option, List<String> lists) {
+    List<String> all = lists.stream().flatMap(list -> Stream.of(list.split(",", -1))).toList();
+    if (all.stream().anyMatch(String::isBlank)) {
+      throw new ConfigException(option + " has an empty entry. Is a shell variable not set?");
+    }
+    return all;
   }
 
   private void validate() {

@@ -1,5 +1,6 @@
 package io.castellan.server.tool.migrate;
 
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.joining;
 
@@ -93,18 +94,18 @@ record ClusterExport(
   }
 
   String summary() {
-    return "Cluster %s, metadata.version %s, voters %s: %d topics, %d partitions, %d configs, %d ACLs, %d quotas, %d SCRAM credentials, %d delegation tokens"
+    return "Cluster %s, metadata.version %s, voters %s: %s, %s, %s, %s, %s, %s, %s"
         .formatted(
             clusterId,
             version,
             votersText(),
-            records(TopicRecord.class).count(),
-            records(PartitionRecord.class).count(),
-            records(ConfigRecord.class).count(),
-            records(AccessControlEntryRecord.class).count(),
-            records(ClientQuotaRecord.class).count(),
-            records(UserScramCredentialRecord.class).count(),
-            records(DelegationTokenRecord.class).count());
+            count(records(TopicRecord.class).count(), "topic"),
+            count(records(PartitionRecord.class).count(), "partition"),
+            count(records(ConfigRecord.class).count(), "config"),
+            count(records(AccessControlEntryRecord.class).count(), "ACL"),
+            count(records(ClientQuotaRecord.class).count(), "quota"),
+            count(records(UserScramCredentialRecord.class).count(), "SCRAM credential"),
+            count(records(DelegationTokenRecord.class).count(), "delegation token"));
   }
 
   String votersText() {

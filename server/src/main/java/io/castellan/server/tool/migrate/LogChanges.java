@@ -8,6 +8,7 @@ import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.dir.PartitionDirectoryName;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.tool.storagetool.DerivedIds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -112,13 +113,15 @@ record LogChanges(Map<Path, Uuid> topicIds, Map<Path, TopicPartition> deleted, L
     if (!topicIds.isEmpty()) {
       steps.add(
           new MigrationStep(
-              "Write the topic id into " + topicIds.size() + " logs",
+              "Write the topic id into " + NumberAndTimeFormatter.count(topicIds.size(), "log"),
               () -> topicIds.forEach(PartitionMetadataFile::write)));
     }
     if (!deleted.isEmpty()) {
       steps.add(
           new MigrationStep(
-              "Mark " + deleted.size() + " logs of deleted topics for deletion",
+              "Mark "
+                  + NumberAndTimeFormatter.count(deleted.size(), "log")
+                  + " of deleted topics for deletion",
               () ->
                   deleted.forEach(
                       (log, partition) ->

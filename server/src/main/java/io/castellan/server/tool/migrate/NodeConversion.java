@@ -14,6 +14,7 @@ import io.castellan.server.kafka.raft.core.ReplicaKey;
 import io.castellan.server.kafka.raft.core.Voter;
 import io.castellan.server.kafka.raft.core.VoterSet;
 import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.tool.storagetool.DerivedIds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -135,9 +136,9 @@ final class NodeConversion {
   private void noteLeftovers(LogChanges logs) throws IOException {
     if (!logs.strays().isEmpty()) {
       notes.accept(
-          "%d logs are not assigned to broker %d, which will set them aside as stray, such as %s"
+          "Broker %2$d will set aside what is not assigned to it as stray: %1$s, such as %3$s"
               .formatted(
-                  logs.strays().size(),
+                  NumberAndTimeFormatter.count(logs.strays().size(), "log"),
                   node.id(),
                   logs.strays().stream().limit(MAX_LISTED).toList()));
     }

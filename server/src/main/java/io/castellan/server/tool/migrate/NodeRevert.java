@@ -2,6 +2,7 @@ package io.castellan.server.tool.migrate;
 
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.tool.storagetool.DerivedIds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -49,7 +50,8 @@ final class NodeRevert {
     if (!derived.isEmpty()) {
       steps.add(
           new MigrationStep(
-              "Remove the topic ids that ZooKeeper does not have from " + derived.size() + " logs",
+              "Remove the topic ids that ZooKeeper does not have from "
+                  + NumberAndTimeFormatter.count(derived.size(), "log"),
               () ->
                   derived.forEach(
                       log -> DurableFileOps.delete(log.resolve(PartitionMetadataFile.FILE)))));

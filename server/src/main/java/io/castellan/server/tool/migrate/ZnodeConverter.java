@@ -282,7 +282,7 @@ final class ZnodeConverter {
         stored.keySet().stream().filter(key -> !plain.containsKey(key)).toList();
     if (!unreadable.isEmpty()) {
       throw new MigrationException(
-          "Cannot decrypt %s of broker %s. Add a --server-properties file that has its password.encoder.secret, or delete these keys with kafka-configs.sh",
+          "Cannot decrypt %s of broker %s. Add a --server-properties file that has its password.encoder.secret, or delete these keys with castellan config delete",
           unreadable, broker);
     }
     for (String key : KraftKeys.LISTENER_KEYS) {

@@ -1,9 +1,13 @@
 package io.castellan.server.tool.commandtree;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.testing.FreePorts;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -20,6 +24,29 @@ class AdminArgumentsTest {
           topic create .. | not a topic name
           topic create a -p -1 | 1 or more
           topic create a -c retention.ms=1M | The units are
+          topic create a -c retention.ms | requires KEY=VALUE
+          topic create a -c cleanup.policy=compact -c cleanup.policy=delete | cleanup.policy is given twice
+          topic create a -c retention.ms=1,segment.ms=2 | has a further key
+          topic trim a | --before is required
+          topic trim a --before start | --before end
+          topic trim a --before 2999-01-01 | in the future
+          topic trim a --before @1738333800000000 | --before must be
+          topic trim a --before 5 -p 0, | takes numbers
+          group delete g --topic a,b --if-exists | not a topic name
+          user create a,b | looks like a list
+          user create ${NAME} | not expanded
+          user create a --password-file=~/secret | has not expanded
+          provision --wait=1 ~/a.yaml | has not expanded
+          bundle --logs= | --logs is empty
+          bundle -o - | ZIP file
+          health --zookeeper= | --zookeeper is empty
+          acl create --deny-principal a, --topic t --producer | a type and a name
+          acl create --deny-principal a;b --topic t --producer | looks like a list
+          acl create --deny-principal User:a;User:b --topic t --producer | User: twice
+          acl create --deny-principal *@example.org --topic t --producer | not a wildcard
+          acl create --deny-principal CN=a,O=b,bob --topic t --producer | no part of a certificate
+          acl create --deny-principal a --group *-dev --operation read | not a wildcard
+          acl create --deny-principal a --topic t --producer --host 0.0.0.0 | For any host
           topic alter a | Give --config
           topic alter a -c x=1 --delete-config x | both set and deleted
           topic delete -y | at least one topic
@@ -57,5 +84,20 @@ class AdminArgumentsTest {
     CommandRun run = CommandRun.of((line + " --bootstrap-server " + BROKER).split(" "));
     assertEquals(2, run.exitCode(), run::toString);
     assertTrue(run.err().contains(cause), run::toString);
+  }
+
+  @Test
+  void ignoredValueOfARepeatedOptionIsNamed() throws InterruptedException {
+    String line = "lag --command-config /missing --profile a --profile ";
+    assertTrue(CommandRun.of((line + "b").split(" ")).err().contains("--profile is given twice"));
+    assertFalse(CommandRun.of((line + "a").split(" ")).err().contains("twice"));
+  }
+
+  @Test
+  void initRefusesAnEmptyLastHost(@TempDir Path dir) throws InterruptedException {
+    CommandRun run =
+        CommandRun.of("init", "--dir", dir.toString(), "--no-profile", "--hosts", "a,b,");
+    assertEquals(2, run.exitCode(), run::toString);
+    assertTrue(run.err().contains("--hosts has an empty entry"), run::toString);
   }
 }

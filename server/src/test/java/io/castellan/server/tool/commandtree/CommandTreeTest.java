@@ -41,7 +41,7 @@ class CommandTreeTest {
   @Test
   void everyCommandHasHelp() throws Exception {
     for (String name : CommandTree.JAVA_COMMANDS) {
-      assertHelp(name, CommandLineParser.of(CommandTree.create(name)));
+      assertHelp(name, CommandLineParser.of(CommandTree.withAliases(CommandTree.create(name))));
     }
   }
 
@@ -104,13 +104,13 @@ class CommandTreeTest {
     Files.writeString(home.resolve("completion"), CommandRun.of("completion", "bash").out());
 
     assertEquals(
-        "accept-loss\npromote\n--force\n--forget\nprod\nprod\n--zoo-cfg\n--execute\ninstall\nzsh\n",
+        "accept-loss\npromote\n--force\n--forget\nprod\nprod\n--zoo-cfg\n--execute\ninstall\nzsh\n--join\n",
         bash(
             """
         . ./completion
         tab() { COMP_WORDS=("$ROOT/bin/castellan" "$@") COMP_CWORD=$#; _castellan; echo "${COMPREPLY[*]}"; }
         tab acc; tab mirror p; tab mirror promote --fo; tab backup --to list --fo; tab drain --profile =; tab profile use ''
-        tab start --zoo; tab accept-loss --e; tab tools i; tab completion z
+        tab start --zoo; tab accept-loss --e; tab tools i; tab completion z; tab topic consume --jo
         """));
   }
 
@@ -125,13 +125,16 @@ class CommandTreeTest {
         0
         castellan: Argument 3 is not valid
         2
+        castellan: Cannot read the input: standard input is closed
+        2
         """,
         bash(
             """
-        castellan() { "$JAVA" -XX:TieredStopAtLevel=1 io.castellan.server.main.KafkaTools "$@"; echo $? >&2; }
+        castellan() { "$JAVA" -XX:TieredStopAtLevel=1 $option io.castellan.server.main.KafkaTools "$@"; echo $? >&2; }
         castellan profile list >/dev/full
         castellan profile list | true
         castellan profile show $'\\xc3\\xa4' 2>&1 | cut -d' ' -f1-6
+        option=-Dcastellan.stdin.closed=true castellan schema create s - --type avro
         """));
   }
 

@@ -123,6 +123,7 @@ class ProfileCommandTest {
       --password-stdin                    | need --user
       --bootstrap-server q                | given twice
       --console http://u:s3cret@c         | without a login
+      --ca-file /dev/null                 | not a regular file
       --ca-file missing.pem               | missing.pem
       """)
   void mistakeSavesNothingAndEchoesNoSecret(String options, String expected) throws Exception {

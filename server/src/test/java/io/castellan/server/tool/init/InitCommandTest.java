@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -152,7 +153,7 @@ class InitCommandTest {
       --add a --amqp | keep the cluster's settings
       --add a --mqtt | keep the cluster's settings
       --hosts a --port-offset 4000 --stomp | 65614
-      --hosts a,,b | Node 2
+      --hosts a,,b | --hosts has an empty entry
       --hosts 0.0.0.0 | not a host name
       --hosts :: | not a host name
       --hosts 10.0.0.256 | not a host name
@@ -261,6 +262,13 @@ class InitCommandTest {
         Files.readString(root.resolve("prod/node-3/node.pem")),
         Files.readString(root.resolve("prod/node-4/node.pem")));
     succeed("--renew --cert PKI/chain.crt --key PKI/locked.key --key-password-file PKI/password");
+    Path pipe = pki.resolve("pipe");
+    assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+    var writer =
+        new FutureTask<>(() -> Files.write(pipe, Files.readAllBytes(pki.resolve("locked.key"))));
+    new Thread(writer).start();
+    succeed("--renew --cert PKI/chain.crt --key PKI/pipe --key-password-file PKI/password");
+    writer.get();
     assertEquals(
         Files.readString(pki.resolve("ca.crt")),
         Files.readString(root.resolve("prod/node-1/ca.pem")));

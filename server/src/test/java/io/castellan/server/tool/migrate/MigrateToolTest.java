@@ -311,7 +311,7 @@ class MigrateToolTest {
   void dryRunChangesNothing() throws IOException {
     Map<String, String> before = files(root);
     MigrateRun run = convert("--dry-run");
-    run.succeeds("2 topics, 4 partitions", "Write the topic id into 1 logs", "Nothing was changed");
+    run.succeeds("2 topics, 4 partitions", "Write the topic id into 1 log", "Nothing was changed");
     assertFalse(run.output().contains("node-secret"));
     assertEquals(before, files(root));
   }

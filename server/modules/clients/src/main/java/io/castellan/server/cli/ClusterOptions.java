@@ -38,6 +38,23 @@ public final class ClusterOptions {
     return choice(servers, config, profile).isGiven();
   }
 
+  /**
+   * Returns the options as they were given, each after a space, for a command that is suggested.
+   */
+  public String asArguments() {
+    return argument("--bootstrap-server", servers)
+        + argument("--command-config", config)
+        + argument("--profile", profile);
+  }
+
+  private static String argument(String option, @Nullable String value) {
+    if (value == null) {
+      return "";
+    }
+    boolean isPlain = value.matches("[\\w.,:/@+-]+");
+    return " " + option + " " + (isPlain ? value : "'" + value.replace("'", "'\\''") + "'");
+  }
+
   /** Returns the choice that these values of the three options make. */
   public static ClusterArguments choice(
       @Nullable String servers, @Nullable String config, @Nullable String profile) {

@@ -9,9 +9,13 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.ParameterException;
 
 /** Parses a command's arguments, runs it, and turns its failure into a line and an exit code. */
@@ -35,6 +39,7 @@ public final class CommandRunner {
         terminal.out().print(CommandLineParser.usage(parsed.command()));
         return 0;
       } else if (parsed.command().getCommand() instanceof CommandAction action) {
+        checkValues(parsed.command(), terminal);
         return action.run(call);
       }
       terminal.err().print(CommandLineParser.usage(parsed.command()));
@@ -54,6 +59,29 @@ public final class CommandRunner {
       return EXIT_FAILURE;
     } finally {
       terminal.out().flush();
+    }
+  }
+
+  /** Finds the values that the parser takes, but that do not do what they seem to. */
+  private static void checkValues(CommandLine command, Terminal terminal) {
+    for (ArgSpec argument : command.getCommandSpec().args()) {
+      List<String> values = argument.originalStringValues();
+      if (command.isOverwrittenOptionsAllowed()) {
+        if (!argument.isMultiValue() && Set.copyOf(values).size() > 1) {
+          terminal.notice(UsageErrors.name(argument) + " is given twice. Only the last one counts");
+        }
+      } else if (argument.auxiliaryTypes()[0] == Path.class) {
+        for (String value : values) {
+          if (value.isBlank()) { // It would be the working directory.
+            throw new ConfigException(
+                UsageErrors.name(argument) + " is empty. Is a shell variable not set?");
+          } else if (value.startsWith("~/")) {
+            throw new ConfigException(
+                UsageErrors.name(argument)
+                    + " starts with ~, which the shell has not expanded. Write the full path");
+          }
+        }
+      }
     }
   }
 

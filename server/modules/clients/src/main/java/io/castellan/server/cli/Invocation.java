@@ -54,7 +54,8 @@ public final class Invocation implements AutoCloseable {
   public ClusterClient connect(ClusterTarget target, BrokerClientConfig config) throws IOException {
     announce(target);
     return resources.add(
-        ClusterClient.open(transport(), target.servers(), target.security(), config));
+        ClusterClient.open(
+            transport(), target.servers(), target.security(), config.with(target.properties())));
   }
 
   /** Names a cluster on standard error, once, unless its address is on the command line. */

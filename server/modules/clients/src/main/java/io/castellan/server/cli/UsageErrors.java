@@ -105,7 +105,7 @@ public final class UsageErrors {
     return word.replaceFirst("(?s)^(-[^-]).*|[=:\\s].*", "$1");
   }
 
-  private static String name(ArgSpec argument) {
+  static String name(ArgSpec argument) {
     return argument instanceof OptionSpec option ? option.longestName() : argument.paramLabel();
   }
 }

@@ -1,5 +1,6 @@
 package io.castellan.server.balance;
 
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 import static io.castellan.server.text.NumberAndTimeFormatter.duration;
 import static io.castellan.server.text.NumberAndTimeFormatter.list;
 
@@ -49,6 +50,9 @@ public final class BalanceRun {
   /** Outlasts the default of {@code log.segment.delete.delay.ms}. */
   private static final long DELETION_WAIT_MS = 75_000;
 
+  /** For how long the last elections are repeated. A replica may be just rejoining its ISR. */
+  private static final long ELECTION_WAIT_MS = 10_000;
+
   private static final String DELETION_PENDING =
       "the brokers have yet to delete the old copies, which takes about a minute";
 
@@ -86,6 +90,7 @@ public final class BalanceRun {
 
   private final List<DiskChange> disks;
   private long movedAtMs = Clock.SYSTEM.monotonicMs();
+  private String electionFailure = "";
   private boolean rateIsSet;
   private long amqpBacklog;
   private long unblockedAtMs = Clock.SYSTEM.monotonicMs();
@@ -127,20 +132,32 @@ public final class BalanceRun {
   /**
    * Returns when the goal is reached, with the sentences that say so.
    *
-   * @throws PlanException if the run has given up, or another has taken its place
+   * @throws PlanException if the run has given up or left a part of its plan undone, or another has
+   *     taken its place
    * @throws ClusterException if the cluster refuses a request or stays unreachable
    */
   public List<String> finish() throws InterruptedException {
     try {
       repeat(this::step);
+      repeatElections();
     } catch (PlanException e) {
       // A drain stays unfinished, so that automatic balancing does not refill its brokers.
       repeat(() -> cleanUp(plan.goal().kind() != BalanceGoal.Kind.DRAIN));
       throw e;
     }
     repeat(() -> cleanUp(true));
-    List<String> outcome = new ArrayList<>(List.of("The " + plan.goal() + " is complete."));
-    if (plan.goal().kind() == BalanceGoal.Kind.DRAIN) {
+    boolean drains = plan.goal().kind() == BalanceGoal.Kind.DRAIN;
+    List<String> outcome = shortfalls(drains);
+    if (outcome.isEmpty()) {
+      outcome.add("The " + plan.goal() + " is complete.");
+    } else if (drains) {
+      outcome.add(0, "The " + plan.goal() + " has moved all replicas.");
+    } else {
+      throw new PlanException(
+          "The %s is incomplete. %s A new plan covers the rest."
+              .formatted(plan.goal(), String.join(" ", outcome)));
+    }
+    if (drains) {
       repeat(
           () -> {
             new DrainCheck(client, new LoadSnapshot(client), plan.goal().brokers())
@@ -151,17 +168,51 @@ public final class BalanceRun {
     return outcome;
   }
 
+  private void repeatElections() throws InterruptedException {
+    long deadlineMs = Clock.SYSTEM.monotonicMs() + Math.min(patienceMs, ELECTION_WAIT_MS);
+    repeat(
+        () -> {
+          if (!unelected.isEmpty()) {
+            requireClaim();
+            elect(new LoadSnapshot(client).load());
+          }
+          return unelected.isEmpty() || Clock.SYSTEM.monotonicMs() >= deadlineMs;
+        });
+  }
+
+  /** Returns what was planned and not done. A drain has planned again for the moves it skipped. */
+  private List<String> shortfalls(boolean drains) {
+    List<String> sentences = new ArrayList<>();
+    if (!drains && !moves.skipped().isEmpty()) {
+      sentences.add("It skipped " + name(moves.skipped()) + ", which another tool has changed.");
+    }
+    if (!unelected.isEmpty()) {
+      sentences.add(
+          ("The preferred leader does not lead " + name(unelected) + ". " + electionFailure)
+              .strip());
+    }
+    return sentences;
+  }
+
+  private static String name(Set<PartitionId> ids) {
+    return ids.iterator().next()
+        + (ids.size() > 1 ? " and " + count(ids.size() - 1L, "other") : "");
+  }
+
   /**
    * A cancellation may have missed the last batch, so only a run that takes over inherits the
-   * moves.
+   * moves. If the cluster refuses to undo one, the run stays unfinished.
    */
   private boolean cleanUp(boolean releases) {
     throttle.handOver();
     BalanceState.Claim current = BalanceState.fetch(client).claim();
-    if (current == null || current.cancels() || current.equals(claim)) {
-      RunCanceller.undo(client, moves.active(), listener::onNotice);
-    }
-    if (releases) {
+    List<String> refusals =
+        current == null || current.cancels() || current.equals(claim)
+            ? RunCanceller.undo(client, moves.active(), listener::onNotice)
+            : List.of();
+    if (!refusals.isEmpty()) {
+      listener.onNotice(RunCanceller.describe(plan.goal(), refusals));
+    } else if (releases) {
       BalanceState.fetch(client).release(client, claim);
     }
     return true;
@@ -248,7 +299,9 @@ public final class BalanceRun {
       waitingFor = DELETION_PENDING;
       reached = false;
     } else if (reached && plan.goal().kind() == BalanceGoal.Kind.REBALANCE) {
-      unelected.addAll(cluster.partitions().keySet());
+      cluster.partitions().keySet().stream()
+          .filter(id -> cluster.partition(id).isElectable())
+          .forEach(unelected::add);
       elect(cluster);
     }
     if (obstacle == null
@@ -359,16 +412,19 @@ public final class BalanceRun {
         .orElse(null);
   }
 
-  /** A reassignment keeps a leader that remains a replica. A failed election harms nothing. */
+  /**
+   * A reassignment keeps a leader that remains a replica. A partition whose election fails, or
+   * whose preferred leader is out of sync, stays for the next attempt.
+   */
   private void elect(ClusterLoad cluster) {
     unelected.removeIf(
-        id -> !cluster.partitions().containsKey(id) || !cluster.partition(id).isElectable());
-    if (!unelected.isEmpty()) {
-      ReassignmentCalls.electPreferred(client, List.copyOf(unelected)).values().stream()
-          .limit(1)
-          .forEach(failure -> listener.onNotice(failure.getMessage()));
-      unelected.clear();
-    }
+        id ->
+            !cluster.partitions().containsKey(id) || !cluster.partition(id).lacksPreferredLeader());
+    List<PartitionId> due =
+        unelected.stream().filter(id -> cluster.partition(id).isElectable()).toList();
+    Map<PartitionId, ClusterException> failures = ReassignmentCalls.electPreferred(client, due);
+    due.stream().filter(id -> !failures.containsKey(id)).forEach(unelected::remove);
+    failures.values().stream().findFirst().ifPresent(e -> electionFailure = e.getMessage());
   }
 
   /**

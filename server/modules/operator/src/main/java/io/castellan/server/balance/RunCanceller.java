@@ -2,8 +2,10 @@ package io.castellan.server.balance;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.Move;
+import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.PartitionId;
@@ -23,7 +25,11 @@ import java.util.stream.Stream;
 public final class RunCanceller {
   private RunCanceller() {}
 
-  /** Ends the unfinished run, wherever it runs. Without one, it only removes leftover throttles. */
+  /**
+   * Ends the unfinished run, wherever it runs. Without one, it only removes leftover throttles.
+   *
+   * @throws PlanException if the cluster refuses to undo a move
+   */
   public static void cancel(ClusterClient client, Consumer<String> notices) {
     BalanceState state = BalanceState.fetch(client);
     BalanceGoal goal = state.unfinished();
@@ -33,13 +39,26 @@ public final class RunCanceller {
     }
     ReassignmentCalls.cancel(client, List.of()); // Fails without the permission.
     BalanceState.Claim claim = state.take(client, goal, true);
-    undo(client, List.of(), notices);
+    List<String> refusals = undo(client, List.of(), notices);
+    if (!refusals.isEmpty()) {
+      throw new PlanException(describe(goal, refusals));
+    }
     BalanceState.fetch(client).release(client, claim);
     notices.accept("Cancelled the " + goal + ".");
   }
 
-  /** Takes the moves that the caller has started, which it knows better than the records do. */
-  static void undo(ClusterClient client, List<Move> known, Consumer<String> notices) {
+  static String describe(BalanceGoal goal, List<String> refusals) {
+    return "The %s is not cancelled, because the cluster refused to undo %s. %s The throttle stays. Cancel it again."
+        .formatted(goal, count(refusals.size(), "move"), refusals.get(0));
+  }
+
+  /**
+   * Returns the cluster's refusals. After one, the throttle stays, because its records tell the
+   * next attempt which moves are the run's.
+   *
+   * @param known the moves that the caller has started, which it knows better than the records do
+   */
+  static List<String> undo(ClusterClient client, List<Move> known, Consumer<String> notices) {
     MoveThrottle throttle = new MoveThrottle(client);
     List<Move> own = new ArrayList<>(ReassignmentCalls.ongoing(client));
     Map<PartitionId, List<Integer>> targets = new HashMap<>();
@@ -58,8 +77,14 @@ public final class RunCanceller {
       }
     }
     Collection<ClusterException> failures = ReassignmentCalls.cancel(client, own).values();
-    failures.forEach(failure -> notices.accept(failure.getMessage()));
-    int undone = own.size() - failures.size() + undoDiskMoves(client, notices);
+    List<String> refusals = new ArrayList<>();
+    failures.stream()
+        .filter(failure -> failure.error() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+        .forEach(failure -> refusals.add(failure.getMessage()));
+    int undone = own.size() - failures.size() + undoDiskMoves(client, notices, refusals::add);
+    if (!refusals.isEmpty()) {
+      return refusals;
+    }
     throttle.remove();
     if (undone > 0) {
       notices.accept(
@@ -67,10 +92,12 @@ public final class RunCanceller {
               + count(undone, "move")
               + " in progress, and removed the throttle. Completed moves stay.");
     }
+    return refusals;
   }
 
   /** Sends each replica to the directory that it is in, and returns how many were moving. */
-  private static int undoDiskMoves(ClusterClient client, Consumer<String> notices) {
+  private static int undoDiskMoves(
+      ClusterClient client, Consumer<String> notices, Consumer<String> onRefusal) {
     Map<Integer, List<PartitionId>> byBroker =
         BalanceState.fetch(client).records().stream()
             .filter(record -> record.kind() == MoveRecord.Kind.DISK_MOVE)
@@ -82,9 +109,9 @@ public final class RunCanceller {
     for (var each : byBroker.entrySet()) {
       int broker = each.getKey();
       if (client.liveBrokers().contains(broker)) {
-        undone += stayPut(client, broker, each.getValue(), notices);
+        undone += stayPut(client, broker, each.getValue(), repeated -> {});
         // A move that completed just before that request is now on its way back.
-        stayPut(client, broker, each.getValue(), repeated -> {});
+        stayPut(client, broker, each.getValue(), onRefusal);
       } else {
         notices.accept(
             "Broker "
@@ -96,7 +123,7 @@ public final class RunCanceller {
   }
 
   private static int stayPut(
-      ClusterClient client, int broker, List<PartitionId> partitions, Consumer<String> notices) {
+      ClusterClient client, int broker, List<PartitionId> partitions, Consumer<String> onRefusal) {
     BrokerDisks disks = new BrokerDisks(client.send(broker, PartitionCalls.logDirs(partitions)));
     Map<PartitionId, String> paths = new HashMap<>();
     Set<PartitionId> moving = new HashSet<>();
@@ -113,7 +140,7 @@ public final class RunCanceller {
         .forEach(
             (id, failure) -> {
               if (moving.remove(id)) {
-                notices.accept(failure.getMessage());
+                onRefusal.accept(failure.getMessage());
               }
             });
     return moving.size();

@@ -8,25 +8,32 @@ import io.castellan.server.kafkaclient.admin.AclBinding.Operation;
 import io.castellan.server.kafkaclient.admin.AclBinding.PatternType;
 import io.castellan.server.kafkaclient.admin.AclBinding.Permission;
 import io.castellan.server.kafkaclient.admin.AclBinding.ResourceType;
+import io.castellan.server.ops.access.AclNames;
 import io.castellan.server.ops.access.AclRules;
 import io.castellan.server.ops.access.NewAcls;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** The options that describe ACLs to create, or select those to list or delete. */
 final class AclArguments {
+  static final int MAX_ACLS = 200_000;
+
   @Option(
       names = "--principal",
       paramLabel = "NAME",
       description =
-          "A principal such as User:alice, or only alice. Creates ACLs that allow, and selects both kinds")
+          "Principals such as User:alice, or only alice,bob. Creates ACLs that allow, and selects both kinds")
   List<String> principals = new ArrayList<>();
 
   @Option(
@@ -95,6 +102,72 @@ final class AclArguments {
 
   private record Resource(ResourceType type, PatternType pattern, String name) {}
 
+  /** Returns a sentence for each list that could also be one name. Call it before the split. */
+  List<String> ambiguousLists() {
+    return Stream.concat(groups.stream(), transactionalIds.stream())
+        .filter(text -> AclNames.split(text).size() > 1)
+        .map(text -> "'" + text + "' is taken as a list. For a comma within a name, write \\,")
+        .toList();
+  }
+
+  /** Splits the lists of the command line. A file has YAML's lists instead. */
+  AclArguments splitLists() {
+    rewrite(AclNames::splitPrincipals, List.of(principals, allowed, denied));
+    rewrite(
+        text -> text.equals("*") ? List.of(text) : AclNames.splitPrincipals(text), List.of(owners));
+    rewrite(AclNames::split, List.of(hosts, topics, groups, transactionalIds, tokens));
+    return this;
+  }
+
+  /**
+   * Turns the options into the names that they select. One that an ACL has stays as it is, so that
+   * an ACL with a mistaken name can be deleted.
+   */
+  void resolve(List<AclBinding> stored) {
+    Set<String> names = new HashSet<>();
+    stored.forEach(acl -> names.addAll(List.of(acl.principal(), acl.host(), acl.resourceName())));
+    rewrite(
+        text ->
+            text.equals("*") || names.contains(principal(text))
+                ? List.of(text)
+                : AclNames.splitPrincipals(text).stream().map(AclNames::principal).toList(),
+        List.of(principals, allowed, denied, owners));
+    rewrite(unlessIn(names, AclNames::host), List.of(hosts));
+    Map.of(
+            ResourceType.TOPIC, topics,
+            ResourceType.GROUP, groups,
+            ResourceType.TRANSACTIONAL_ID, transactionalIds,
+            ResourceType.DELEGATION_TOKEN, tokens)
+        .forEach(
+            (type, values) ->
+                rewrite(unlessIn(names, name -> AclNames.resource(type, name)), List.of(values)));
+  }
+
+  private static Function<String, List<String>> unlessIn(
+      Set<String> names, UnaryOperator<String> read) {
+    return text ->
+        names.contains(text) ? List.of(text) : AclNames.split(text).stream().map(read).toList();
+  }
+
+  private static void rewrite(Function<String, List<String>> read, List<List<String>> options) {
+    for (List<String> values : options) {
+      List<String> given = List.copyOf(values);
+      values.clear();
+      given.forEach(text -> values.addAll(AdminOptions.valid(() -> read.apply(text))));
+    }
+  }
+
+  /** Returns the principals and resources that are named, and that none of these ACLs has. */
+  List<String> unmatched(List<AclBinding> acls) {
+    Set<String> names = new LinkedHashSet<>();
+    Stream.of(principals, allowed, denied)
+        .flatMap(List::stream)
+        .forEach(name -> names.add(principal(name)));
+    resources().forEach(resource -> names.add(resource.name()));
+    acls.forEach(acl -> names.removeAll(List.of(acl.principal(), acl.resourceName())));
+    return List.copyOf(names);
+  }
+
   /** Returns each combination of principal, host, resource and operation that has an effect. */
   List<AclBinding> bindings() {
     List<Resource> resources = resources();
@@ -106,14 +179,18 @@ final class AclArguments {
         !consumer || (!topics.isEmpty() && !groups.isEmpty()),
         "--consumer needs --topic and --group");
     require(
-        resources.stream().noneMatch(each -> each.name().matches(".+\\*")),
+        resources.stream().noneMatch(each -> each.name().matches(".*[^\\\\]\\*")),
         "A * within a name is not a wildcard. Leave it out, and use --prefix");
-    topics.stream().filter(topic -> !topic.equals("*")).forEach(TopicArguments::checkName);
     for (String name : operations) {
       require(
           resources.stream().anyMatch(each -> AclRules.applies(operation(name), each.type())),
           "The operation " + name + " applies to none of these resources");
     }
+    double combinations =
+        (double) (principals.size() + allowed.size() + denied.size())
+            * Math.max(1, hosts.size())
+            * resources.size();
+    require(combinations <= MAX_ACLS, "These lists make more than " + MAX_ACLS + " ACLs");
     Set<AclBinding> acls = new LinkedHashSet<>();
     for (Resource resource : resources) {
       Stream.concat(principals.stream(), allowed.stream())
@@ -124,22 +201,13 @@ final class AclArguments {
   }
 
   private List<AclBinding> bindings(String name, Permission permission, Resource resource) {
-    // Brokers store any principal, and an ACL that matches no one would allow or deny nothing.
-    require(
-        principal(name).matches("(?s)(?!USER:)[A-Z]\\w*:.*"),
-        "A principal with a colon starts with its type, which is case-sensitive, as in User:alice");
-    require(
-        !principal(name).matches("User:.+\\*"),
-        "A * within a principal is not a wildcard. Name each user, or all with *");
     ResourceType type = resource.type();
     List<Operation> effective =
         operationsOn(type).stream().filter(each -> AclRules.applies(each, type)).toList();
     require(
         !effective.isEmpty(), "None of these operations applies to a " + AdminSession.word(type));
     List<AclBinding> acls = new ArrayList<>();
-    for (String text : hosts.isEmpty() ? List.of("*") : hosts) {
-      String host = AclRules.host(text);
-      require(host != null, "--host must be an IP address, a CIDR range or *, not " + text);
+    for (String host : hosts.isEmpty() ? List.of("*") : hosts) {
       acls.addAll(
           AdminOptions.valid(
                   () ->
@@ -160,6 +228,12 @@ final class AclArguments {
     return !hasPrincipal() && !hasOperation() && hosts.isEmpty() && resources().isEmpty();
   }
 
+  /** Refuses what is wrong whatever ACLs the cluster has. */
+  void checkFilter() {
+    resources();
+    operations.forEach(AclArguments::operation);
+  }
+
   /**
    * Returns the test for the ACLs that match every kind of option that is given.
    *
@@ -167,7 +241,6 @@ final class AclArguments {
    */
   Predicate<AclBinding> filter(boolean covering) {
     List<Resource> resources = resources();
-    operations.forEach(AclArguments::operation);
     return acl ->
         (!hasPrincipal() || matchesPrincipal(acl))
             && (!hasOperation() || operationsOn(acl.resourceType()).contains(acl.operation()))
@@ -229,7 +302,7 @@ final class AclArguments {
   }
 
   private static String principal(String name) {
-    return name.contains(":") ? name : "User:" + name;
+    return AclNames.withType(name);
   }
 
   /** Also takes Apache's spelling, such as {@code DescribeConfigs}. */

@@ -6,12 +6,12 @@ import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.TextTable;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.admin.AclBinding;
+import io.castellan.server.ops.access.AclNames;
 import io.castellan.server.ops.access.AclOperations;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -34,9 +34,9 @@ public final class AclCommand {
 
     @Override
     public int run(Invocation call) throws IOException {
-      Predicate<AclBinding> filter = arguments.filter(true);
+      arguments.checkFilter();
       AdminSession session = options.open(call);
-      List<AclBinding> acls = find(session, filter);
+      List<AclBinding> acls = find(session, arguments, true);
       session.print(acls, () -> table(acls).print(call.terminal()));
       return session.finish();
     }
@@ -52,9 +52,11 @@ public final class AclCommand {
 
     @Override
     public int run(Invocation call) throws IOException {
-      List<AclBinding> acls = arguments.bindings();
+      arguments.ambiguousLists().forEach(call.terminal()::notice);
+      List<AclBinding> acls = arguments.splitLists().bindings();
       AdminSession session = options.open(call);
       session.preview(table(acls));
+      AclNames.doubts(acls).forEach(call.terminal()::notice);
       if (!arguments.denied.isEmpty()) {
         call.terminal().notice(AclOperations.DENIAL_RISK);
         session.confirm(confirmation, "create " + count(acls));
@@ -78,11 +80,14 @@ public final class AclCommand {
     public int run(Invocation call) throws IOException {
       AdminOptions.require(
           !arguments.selectsAll(), "Select the ACLs, for example with --principal or --topic");
-      Predicate<AclBinding> filter = arguments.filter(false);
+      arguments.checkFilter();
       AdminSession session = options.open(call);
-      List<AclBinding> acls = find(session, filter);
+      List<AclBinding> acls = find(session, arguments, false);
       if (!acls.isEmpty()) {
         session.preview(table(acls));
+        arguments
+            .unmatched(acls)
+            .forEach(name -> call.terminal().notice("None of them is for " + name + "."));
         acls.stream()
             .map(AclOperations::riskOfDeleting)
             .distinct()
@@ -104,15 +109,16 @@ public final class AclCommand {
     }
   }
 
-  private static List<AclBinding> find(AdminSession session, Predicate<AclBinding> filter) {
-    return AclOperations.list(session.kafka(), null, null, session::fail)
-        .orElseThrow(
-            () ->
-                OperationException.conflict(
-                    "The cluster has no authorizer, so it has no ACLs and allows every request. See authorizer.class.name."))
-        .stream()
-        .filter(filter)
-        .toList();
+  private static List<AclBinding> find(
+      AdminSession session, AclArguments arguments, boolean covering) {
+    List<AclBinding> all =
+        AclOperations.list(session.kafka(), null, null, session::fail)
+            .orElseThrow(
+                () ->
+                    OperationException.conflict(
+                        "The cluster has no authorizer, so it has no ACLs and allows every request. See authorizer.class.name."));
+    arguments.resolve(all);
+    return all.stream().filter(arguments.filter(covering)).toList();
   }
 
   private static int finish(AdminSession session, String verb, List<AclBinding> acls) {

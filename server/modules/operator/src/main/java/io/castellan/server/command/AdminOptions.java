@@ -7,6 +7,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import java.io.IOException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import picocli.CommandLine.Mixin;
 
@@ -27,6 +28,18 @@ final class AdminOptions {
       return validation.get();
     } catch (OperationException e) {
       throw new ConfigException(e.getMessage());
+    }
+  }
+
+  /**
+   * Keeps {@code --if-exists} from passing over {@code a,b}, which is absent, if {@code a} exists.
+   */
+  static void refuseList(String kind, String absent, Predicate<String> exists) {
+    for (String part : absent.split("[,;\\s]+", -1)) {
+      require(
+          part.isEmpty() || part.equals(absent) || !exists.test(part),
+          "There is no %s '%s', but there is %s. Give each name as an argument of its own"
+              .formatted(kind, absent, part));
     }
   }
 

@@ -208,6 +208,9 @@ public final class GroupCommand {
 
     @Override
     public int run(Invocation call) throws IOException {
+      if (topic != null) {
+        TopicArguments.checkName(topic);
+      }
       AdminSession session = options.open(call);
       GroupAdmin store = new KafkaGroupAdmin(session.kafka());
       Map<String, Runnable> deletions = new LinkedHashMap<>();
@@ -216,6 +219,7 @@ public final class GroupCommand {
       for (String id : ids) {
         GroupAdmin.Snapshot found = store.loadIfExists(id);
         if (found == null) {
+          AdminOptions.refuseList("group", id, part -> store.loadIfExists(part) != null);
           session.absent(ifExists, id, "Group " + id + " does not exist");
         } else if (only == null) {
           ListedGroup group = found.inactive("delete");

@@ -192,6 +192,13 @@ final class ProfileCreator implements CommandAction {
 
   private void setStore(String prefix, @Nullable Path pem) {
     if (pem != null) {
+      if (Files.exists(pem)
+          && (!Files.isRegularFile(pem)
+              || pem.startsWith("/dev/fd")
+              || pem.equals(Path.of("/dev/stdin")))) {
+        throw new ConfigException(
+            pem + " is not a regular file. A profile saves the path, and reads the file each time");
+      }
       entries.keySet().removeIf(key -> key.startsWith(prefix));
       entries.put(prefix + "type", "PEM");
       entries.put(prefix + "location", pem.toAbsolutePath().toString());

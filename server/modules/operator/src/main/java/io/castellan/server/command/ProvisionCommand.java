@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +27,16 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "provision",
     description =
-        "Creates the topics, SCRAM users and ACLs of a file, and applies changed configs, passwords and more partitions. It does not ask, and deletes none of them.")
+        "Creates the topics, SCRAM users and ACLs of a file, and applies changed configs, passwords and more partitions. It does not ask, and deletes none of them.",
+    footer =
+        "Exit codes: 0 success, 1 something was refused or failed, 2 invalid arguments or file, 3 --dry-run has found differences.")
 public final class ProvisionCommand implements CommandAction {
   private static final RetryBackoff BACKOFF = new RetryBackoff(250, 2_000);
+  private static final int EXIT_DIFFERENCES = 3;
 
   @Parameters(
       paramLabel = "FILE",
-      description = "YAML or JSON with the lists topics, users and acls")
+      description = "YAML or JSON with the lists topics, users and acls, or - for standard input")
   Path file = Path.of("");
 
   @Option(
@@ -41,21 +45,27 @@ public final class ProvisionCommand implements CommandAction {
       description = "Retry for this long while the cluster starts or restarts, such as 5m")
   @Nullable String wait;
 
+  @Option(
+      names = "--dry-run",
+      description = "Only show what would change, and exit with 3 if anything would")
+  boolean dryRun;
+
   @Mixin AdminOptions options = new AdminOptions();
 
-  record Report(String cluster, List<Result> results, int pending) {}
+  record Report(String cluster, List<Result> results, int pending, boolean dryRun) {}
 
   @Override
   public int run(Invocation call) throws IOException, InterruptedException {
     long deadlineMs = Clock.SYSTEM.monotonicMs() + DurationOption.millis("--wait", wait);
-    Provisioner.Wanted wanted = new ProvisionFile(file).read();
+    Provisioner.Wanted wanted = new ProvisionFile(file, call.terminal()).read();
     AdminSession session = options.open(call);
     List<Result> results = new ArrayList<>();
     Consumer<Result> show = result -> show(session, result);
     var provisioner =
         new Provisioner(
             session.kafka(), wanted, show.andThen(results::add), call.terminal()::notice);
-    List<String> obstacles = provisioner.apply();
+    Supplier<List<String>> pass = dryRun ? provisioner::preview : provisioner::apply;
+    List<String> obstacles = pass.get();
     String shown = "";
     for (int failures = 1;
         !obstacles.isEmpty() && Clock.SYSTEM.monotonicMs() < deadlineMs;
@@ -66,21 +76,27 @@ public final class ProvisionCommand implements CommandAction {
         call.terminal().notice("waiting: " + shown);
       }
       TimeUnit.MILLISECONDS.sleep(BACKOFF.delayMs(failures));
-      obstacles = provisioner.apply();
+      obstacles = pass.get();
     }
     obstacles.forEach(session::fail);
-    var report = new Report(session.cluster(), results, provisioner.pending());
+    var report = new Report(session.cluster(), results, provisioner.pending(), dryRun);
     session.print(report, () -> session.say(summary(report)));
-    return session.finish();
+    int exitCode = session.finish();
+    boolean differs = results.stream().anyMatch(each -> each.status() != Status.UNCHANGED);
+    return exitCode == 0 && dryRun && differs ? EXIT_DIFFERENCES : exitCode;
   }
 
-  private static void show(AdminSession session, Result result) {
+  private void show(AdminSession session, Result result) {
     String text = (result.kind() + " " + result.name() + ". " + result.detail()).strip();
     switch (result.status()) {
-      case CREATED -> session.say("Created " + text);
-      case ALTERED -> session.say("Altered " + text);
+      case CREATED -> session.say((dryRun ? "Would create " : "Created ") + text);
+      case ALTERED -> session.say((dryRun ? "Would alter " : "Altered ") + text);
       case REFUSED -> session.fail("Refused " + text);
-      case UNCHANGED -> {}
+      case UNCHANGED -> {
+        if (!result.detail().isEmpty()) {
+          session.say("Found " + text);
+        }
+      }
     }
   }
 
@@ -90,9 +106,21 @@ public final class ProvisionCommand implements CommandAction {
             status ->
                 report.results.stream().filter(each -> each.status() == status).count()
                     + " "
-                    + AdminSession.word(status))
+                    + label(status, report.dryRun))
         .collect(
             Collectors.joining(
-                ", ", "", report.pending == 0 ? "." : ", " + report.pending + " not applied."));
+                ", ",
+                "",
+                report.pending == 0
+                    ? "."
+                    : ", " + report.pending + (report.dryRun ? " not checked." : " not applied.")));
+  }
+
+  private static String label(Status status, boolean dryRun) {
+    return switch (status) {
+      case CREATED -> dryRun ? "to create" : "created";
+      case ALTERED -> dryRun ? "to alter" : "altered";
+      case UNCHANGED, REFUSED -> AdminSession.word(status);
+    };
   }
 }

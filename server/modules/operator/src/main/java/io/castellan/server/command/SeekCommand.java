@@ -17,6 +17,7 @@ import io.castellan.server.ops.groups.OffsetReset.Target;
 import io.castellan.server.ops.records.ReadBound;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -34,9 +35,6 @@ import picocli.CommandLine.Parameters;
 /** {@code castellan group seek}. */
 @Command(name = "seek", description = "Move the offsets of a group that has no members")
 final class SeekCommand implements CommandAction {
-  /** In seconds since 1970, the year 2001. Other tools take a plain number for a time. */
-  private static final long LIKELY_TIME = 1_000_000_000;
-
   @Parameters(paramLabel = "GROUP", description = "The id of the group")
   String id = "";
 
@@ -72,13 +70,15 @@ final class SeekCommand implements CommandAction {
 
   @Override
   public int run(Invocation call) throws IOException {
-    OffsetReset reset = reset();
+    OffsetReset reset = reset(call.terminal());
     topics.forEach(
         topic ->
             AdminOptions.require(
                 topic.matches("[^:,]+(:\\d{1,9}(,\\d{1,9})*+)?"),
                 "--topic takes one topic, such as orders or orders:0,1. Repeat it for more"));
-    AdminOptions.require(!create || !id.isBlank(), "A new group needs an id");
+    AdminOptions.require(
+        !create || (!id.isEmpty() && id.equals(id.strip())),
+        "A new group needs an id, without white space around it");
     AdminSession session = options.open(call);
     GroupAdmin store = new KafkaGroupAdmin(session.kafka());
     GroupAdmin.Snapshot group = load(store);
@@ -108,14 +108,21 @@ final class SeekCommand implements CommandAction {
     return session.finish();
   }
 
-  private OffsetReset reset() {
+  private OffsetReset reset(Terminal terminal) {
     String text = to;
     AdminOptions.require((text == null) != (shiftBy == null), "Give either --to or --shift-by");
     if (text == null) {
       return new OffsetReset(Target.SHIFT, Objects.requireNonNull(shiftBy));
     }
     ReadBound place =
-        AdminOptions.valid(() -> ReadBound.parse("--to", text, System.currentTimeMillis()));
+        AdminOptions.valid(
+            () ->
+                ReadBound.parse(
+                    "--to",
+                    text,
+                    System.currentTimeMillis(),
+                    ZoneId.systemDefault(),
+                    terminal::notice));
     Target target =
         switch (place.kind()) {
           case START -> Target.EARLIEST;
@@ -158,13 +165,11 @@ final class SeekCommand implements CommandAction {
       throw OperationException.conflict(
           "Group " + id + " has no offsets to move. Set some with --topic and --to.");
     }
-    AdminOptions.require(
-        reset.to() != Target.OFFSET
-            || reset.value() < LIKELY_TIME
-            || changes.stream().anyMatch(change -> change.newOffset() >= reset.value()),
-        "No partition has the offset "
-            + reset.value()
-            + ". For a time, put @ before the milliseconds since 1970");
+    if (reset.to() == Target.OFFSET) {
+      long highest = changes.stream().mapToLong(OffsetChange::newOffset).max().orElseThrow();
+      AdminOptions.valid(
+          () -> new ReadBound(ReadBound.Kind.OFFSET, reset.value()).requireOffset(highest));
+    }
     notes.forEach(terminal::notice);
     return changes;
   }

@@ -2,6 +2,7 @@ package io.castellan.server.command;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.ops.LocalServerStatusProvider;
@@ -66,6 +67,17 @@ final class TopicArguments {
       }
     }
     return List.copyOf(found);
+  }
+
+  /** In a regular expression, the * of {@code test-*} repeats only the hyphen. */
+  void warnOfWildcards(Terminal terminal) {
+    for (String name : names) {
+      if (regex && name.matches("[\\w.-]*[\\w-]\\*")) {
+        terminal.notice(
+            "In a regular expression, * repeats one character. For any text, write "
+                + name.replace("*", ".*"));
+      }
+    }
   }
 
   String absence(String argument) {

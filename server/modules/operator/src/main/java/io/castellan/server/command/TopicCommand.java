@@ -12,10 +12,12 @@ import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.client.ConfigResource;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import io.castellan.server.ops.topics.ConfigRisks;
 import io.castellan.server.ops.topics.DescribedTopic;
 import io.castellan.server.ops.topics.InternalTopics;
 import io.castellan.server.ops.topics.ListedTopic;
 import io.castellan.server.ops.topics.PartitionTiers;
+import io.castellan.server.ops.topics.SizedTopic;
 import io.castellan.server.ops.topics.TopicAlteration;
 import io.castellan.server.ops.topics.TopicGuard;
 import io.castellan.server.ops.topics.TopicOperations;
@@ -37,12 +39,13 @@ import picocli.CommandLine.Parameters;
 /** {@code castellan topic}. */
 @Command(
     name = "topic",
-    description = "List, describe, create, alter and delete topics",
+    description = "List, describe, create, alter, trim and delete topics",
     subcommands = {
       TopicCommand.ListTopics.class,
       TopicCommand.Describe.class,
       TopicCommand.Create.class,
       TopicCommand.Alter.class,
+      TrimCommand.class,
       TopicCommand.Delete.class
     })
 public final class TopicCommand {
@@ -56,6 +59,9 @@ public final class TopicCommand {
 
     @Option(names = "--internal", description = "Include internal topics")
     boolean internal;
+
+    @Option(names = "--sizes", description = "Show the space that each topic takes, largest first")
+    boolean sizes;
 
     @Mixin AdminOptions options = new AdminOptions();
 
@@ -71,8 +77,30 @@ public final class TopicCommand {
                   session.fail(topics.absence(name) + ".");
                 }
               });
-      session.print(found, () -> table(found).print(call.terminal()));
+      topics.warnOfWildcards(call.terminal());
+      if (sizes) {
+        printSizes(session, call.terminal(), found);
+      } else {
+        session.print(found, () -> table(found).print(call.terminal()));
+      }
       return session.finish();
+    }
+
+    private static void printSizes(
+        AdminSession session, Terminal terminal, List<ListedTopic> found) {
+      List<SizedTopic> sized = SizedTopic.fetch(session.kafka(), found, session::fail);
+      var table = new TextTable("TOPIC", "PARTITIONS", "REPLICAS", "HEALTH", "SIZE", "ON-DISK");
+      for (SizedTopic each : sized) {
+        ListedTopic topic = each.topic();
+        table.add(
+            topic.name(),
+            topic.partitions(),
+            topic.replicationFactor(),
+            AdminSession.word(topic.health()),
+            size(each.sizeBytes()),
+            size(each.diskBytes()));
+      }
+      session.print(sized, () -> table.print(terminal));
     }
   }
 
@@ -111,7 +139,7 @@ public final class TopicCommand {
                   + each.name()
                   + " have no available leader, so their records are not included.");
         }
-        List<Setting> configs = configs(session, each.name());
+        List<Setting> configs = configs(session, call.terminal(), each.name());
         if (!each.equals(found.get(0))) {
           session.say("");
         }
@@ -120,14 +148,21 @@ public final class TopicCommand {
       return session.finish();
     }
 
-    private List<Setting> configs(AdminSession session, String topic) {
+    private List<Setting> configs(AdminSession session, Terminal terminal, String topic) {
       try {
         return ConfigResource.topic(topic).describe(session.kafka()).stream()
             .filter(key -> allConfigs || key.source() != ConfigResource.Source.DEFAULT)
             .map(key -> new Setting(key.name(), key.value(), key.readableValue(), key.source()))
             .toList();
       } catch (OperationException e) {
-        session.fail(e.getMessage());
+        if (e.kind() == Kind.FORBIDDEN && !allConfigs) {
+          terminal.notice(
+              "The config of "
+                  + topic
+                  + " is left out. It needs DescribeConfigs permission on the topic.");
+        } else {
+          session.fail(e.getMessage());
+        }
         return List.of();
       }
     }
@@ -186,10 +221,6 @@ public final class TopicCommand {
     private static String ids(List<Integer> brokers) {
       return brokers.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
-
-    private static @Nullable String size(@Nullable Long bytes) {
-      return bytes == null ? null : NumberAndTimeFormatter.bytes(bytes);
-    }
   }
 
   @Command(name = "create", description = "Create topics")
@@ -214,7 +245,7 @@ public final class TopicCommand {
         names = {"-c", "--config"},
         paramLabel = "KEY=VALUE",
         description = CONFIG_HELP)
-    Map<String, String> config = new LinkedHashMap<>();
+    List<String> config = new ArrayList<>();
 
     @Option(
         names = "--if-not-exists",
@@ -228,7 +259,8 @@ public final class TopicCommand {
       names.forEach(TopicArguments::checkName);
       AdminOptions.require(partitions == null || partitions > 0, "--partitions must be 1 or more");
       AdminOptions.require(replicas == null || replicas > 0, "--replicas must be 1 or more");
-      Map<String, String> plain = AdminOptions.valid(() -> TopicOperations.withoutUnits(config));
+      Map<String, String> plain = parseConfig(config);
+      ConfigRisks.doubts(plain, null).forEach(call.terminal()::notice);
       AdminSession session = options.open(call);
       for (String name : names) {
         try {
@@ -271,7 +303,7 @@ public final class TopicCommand {
         names = {"-c", "--config"},
         paramLabel = "KEY=VALUE",
         description = CONFIG_HELP)
-    Map<String, String> config = new LinkedHashMap<>();
+    List<String> config = new ArrayList<>();
 
     @Option(
         names = "--delete-config",
@@ -307,6 +339,10 @@ public final class TopicCommand {
       if (!changed.isEmpty()) {
         session.preview(table);
       }
+      plans.stream()
+          .flatMap(plan -> plan.doubts().stream())
+          .distinct()
+          .forEach(call.terminal()::notice);
       if (!risks.isEmpty()) {
         risks.forEach(call.terminal()::notice);
         session.confirm(confirmation, "alter " + AdminSession.subject("topic", changed));
@@ -323,10 +359,10 @@ public final class TopicCommand {
 
     private List<ConfigEdit> edits() {
       List<ConfigEdit> edits = new ArrayList<>();
-      AdminOptions.valid(() -> TopicOperations.withoutUnits(config))
-          .forEach((key, value) -> edits.add(new ConfigEdit(key, value)));
+      Map<String, String> plain = parseConfig(config);
+      plain.forEach((key, value) -> edits.add(new ConfigEdit(key, value)));
       for (String key : deleted) {
-        AdminOptions.require(!config.containsKey(key), key + " cannot be both set and deleted");
+        AdminOptions.require(!plain.containsKey(key), key + " cannot be both set and deleted");
         edits.add(new ConfigEdit(key, null));
       }
       AdminOptions.require(
@@ -351,6 +387,7 @@ public final class TopicCommand {
       KafkaClusterClient kafka = session.kafka();
       List<ListedTopic> found =
           topics.require(kafka, name -> session.absent(ifExists, name, topics.absence(name)));
+      topics.warnOfWildcards(call.terminal());
       List<String> names = found.stream().map(ListedTopic::name).toList();
       names.forEach(name -> TopicGuard.REMOTE.check(kafka, name, "delete"));
       if (!names.isEmpty()) {
@@ -369,6 +406,26 @@ public final class TopicCommand {
       }
       return session.finishChanges();
     }
+  }
+
+  /** Returns the values of {@code -c} without their units. */
+  private static Map<String, String> parseConfig(List<String> entries) {
+    Map<String, String> config = new LinkedHashMap<>();
+    for (String entry : entries) {
+      String[] parts = entry.split("=", 2);
+      String key = parts[0].strip();
+      AdminOptions.require(parts.length == 2 && !key.isEmpty(), "--config requires KEY=VALUE");
+      String earlier = config.put(key, parts[1]);
+      AdminOptions.require(
+          earlier == null || earlier.equals(parts[1]),
+          key
+              + " is given twice. Give it once, and a list with commas, as in cleanup.policy=compact,delete");
+    }
+    return AdminOptions.valid(() -> TopicOperations.withoutUnits(config));
+  }
+
+  private static @Nullable String size(@Nullable Long bytes) {
+    return bytes == null ? null : NumberAndTimeFormatter.bytes(bytes);
   }
 
   private static TopicOperations operations(AdminSession session) {

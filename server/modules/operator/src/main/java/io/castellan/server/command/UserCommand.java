@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -116,9 +117,8 @@ public final class UserCommand {
 
     @Override
     public int run(Invocation call) throws IOException {
-      AdminOptions.require(
-          !user.name.startsWith("User:"),
-          "Give the name without User:, which only an ACL's principal has");
+      String objection = UserOperations.objection(user.name);
+      AdminOptions.require(objection == null, String.valueOf(objection));
       AdminSession session = options.open(call);
       if (user.present(session).isEmpty()) {
         user.set(call.terminal(), session, List.of());
@@ -177,8 +177,10 @@ public final class UserCommand {
     public int run(Invocation call) throws IOException {
       List<String> chosen = mechanisms(mechanism);
       AdminSession session = options.open(call);
+      List<ScramUser> all = UserOperations.list(session.kafka());
+      Set<String> existing = all.stream().map(ScramUser::name).collect(Collectors.toSet());
       List<ScramUser> found =
-          UserOperations.list(session.kafka()).stream()
+          all.stream()
               .filter(user -> names.contains(user.name()) && chosen.contains(user.mechanism()))
               .toList();
       Map<String, List<String>> byUser = new TreeMap<>();
@@ -187,6 +189,12 @@ public final class UserCommand {
               byUser.computeIfAbsent(user.name(), name -> new ArrayList<>()).add(user.mechanism()));
       for (String name : names) {
         if (!byUser.containsKey(name)) {
+          if (!existing.contains(name)) {
+            AdminOptions.refuseList("user", name, existing::contains);
+            AdminOptions.require(
+                !existing.contains(name.replaceFirst("^User:", "")),
+                "Give the name without User:, which only an ACL's principal has");
+          }
           session.absent(
               ifExists,
               name,

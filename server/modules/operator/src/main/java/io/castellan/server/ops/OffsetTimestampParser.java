@@ -24,9 +24,21 @@ public final class OffsetTimestampParser {
     return parse("time", text);
   }
 
+  /** Returns whether a number is a time since 2001 in seconds. In milliseconds it is in 1970. */
+  public static boolean isSeconds(long number) {
+    return number >= 1_000_000_000L && number < 10_000_000_000L;
+  }
+
   /** Like {@link #parse(String)}, for a parameter of another name. */
   public static long parse(String parameter, String text) {
     String iso = text.strip().replace(' ', 'T');
+    if (iso.matches("(19|20)\\d\\d[01]\\d[0-3]\\d(\\d{4}|\\d{6})?")) {
+      throw OperationException.badRequest(
+          parameter + " would take this date for milliseconds. Write it as in 2025-01-31T14:30.");
+    } else if (iso.matches("\\d{10}") && isSeconds(Long.parseLong(iso))) {
+      throw OperationException.badRequest(
+          parameter + " takes milliseconds, not seconds. Write " + iso + "000.");
+    }
     long millis;
     try {
       if (iso.matches("\\d{1,15}")) {

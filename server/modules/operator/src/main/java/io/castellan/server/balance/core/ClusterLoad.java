@@ -103,7 +103,11 @@ public record ClusterLoad(
 
     /** Returns whether its preferred leader could lead, but does not. */
     public boolean isElectable() {
-      return !pinned && leader != replicas.get(0) && isr.contains(replicas.get(0));
+      return lacksPreferredLeader() && isr.contains(replicas.get(0));
+    }
+
+    public boolean lacksPreferredLeader() {
+      return !pinned && leader != replicas.get(0);
     }
   }
 

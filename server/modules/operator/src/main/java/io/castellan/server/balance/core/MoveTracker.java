@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -27,6 +28,7 @@ public final class MoveTracker {
   private final Map<PartitionId, Deque<Move>> laterSteps = new HashMap<>();
   private final Set<PartitionId> started = new HashSet<>();
   private final Map<PartitionId, Long> missingSinceMs = new HashMap<>();
+  private final Set<PartitionId> skipped = new TreeSet<>();
   private int done;
   private long doneBytes;
 
@@ -61,7 +63,7 @@ public final class MoveTracker {
         close(id); // Its topic was deleted.
       } else if (!move.reassigns()) {
         if (!partition.replicas().containsAll(move.relocating())) {
-          close(id); // Another tool has taken the replica off this broker.
+          skip(id, notices); // Another tool has taken the replica off this broker.
         } else if (hasRelocated(move, partition, nowMs)) {
           completed.add(move);
           close(id);
@@ -84,8 +86,7 @@ public final class MoveTracker {
           close(id);
         }
       } else if (!partition.replicas().equals(move.from())) {
-        notices.accept("Skipping " + id + ", whose replicas have changed since the plan was made.");
-        close(id);
+        skip(id, notices);
       }
     }
     done += (int) completed.stream().filter(move -> !open.containsKey(move.partition())).count();
@@ -110,6 +111,13 @@ public final class MoveTracker {
               .formatted(broker, id, move.directories().get(broker)));
     }
     return false;
+  }
+
+  private void skip(PartitionId id, Consumer<String> notices) {
+    if (skipped.add(id)) {
+      notices.accept("Skipping " + id + ", whose replicas have changed since the plan was made.");
+    }
+    close(id);
   }
 
   private void close(PartitionId id) {
@@ -153,6 +161,11 @@ public final class MoveTracker {
   /** Returns the current step of each partition. */
   public Collection<Move> open() {
     return open.values();
+  }
+
+  /** Returns the partitions with a step that was left out, because another tool has moved them. */
+  public Set<PartitionId> skipped() {
+    return skipped;
   }
 
   public int done() {

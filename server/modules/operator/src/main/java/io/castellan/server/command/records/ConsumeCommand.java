@@ -2,25 +2,25 @@ package io.castellan.server.command.records;
 
 import static io.castellan.server.command.records.RecordOptions.refuseIf;
 
-import io.castellan.kafka.protocol.record.Record;
 import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.lane.ShutdownInterrupt;
 import io.castellan.server.ops.records.FieldEncoding;
-import io.castellan.server.ops.records.GroupBookmark;
 import io.castellan.server.ops.records.OffsetFinder;
-import io.castellan.server.ops.records.RangeReader;
 import io.castellan.server.ops.records.ReadBound;
 import io.castellan.server.ops.records.ReadRange;
 import io.castellan.server.ops.records.RecordFilter;
 import io.castellan.server.ops.records.TopicTracker;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -87,8 +87,13 @@ public final class ConsumeCommand implements CommandAction {
       names = {"-g", "--group"},
       paramLabel = "GROUP",
       description =
-          "Start at this group's offsets where it has any, and commit new ones. It must have no members")
+          "Start at this group's offsets where it has any, and commit new ones. Without --join, it must have no members")
   @Nullable String group;
+
+  @Option(
+      names = "--join",
+      description = "Join the group as a member, and read only the partitions that it assigns")
+  boolean join;
 
   @Option(
       names = "--isolation-level",
@@ -137,6 +142,13 @@ public final class ConsumeCommand implements CommandAction {
           "Any of topic, partition, offset, timestamp, headers, key and value (the default)")
   List<RecordPrinter.Column> columns = new ArrayList<>();
 
+  @Option(
+      names = {"-f", "--format"},
+      paramLabel = "TEMPLATE",
+      description =
+          "Print this for each record, such as '%%p/%%o %%k=%%v\\n'. It has %%t topic, %%p partition, %%o offset, %%d timestamp, %%k key, %%v value, %%h headers and more")
+  @Nullable String format;
+
   @Option(names = "--raw", description = "Do not decode what has a schema")
   boolean raw;
 
@@ -145,16 +157,20 @@ public final class ConsumeCommand implements CommandAction {
 
   @Override
   public int run(Invocation call) throws IOException, InterruptedException {
+    if ("json".equals(format)) {
+      options.json = true;
+      format = null;
+    }
     validate();
+    Terminal terminal = call.terminal();
     long nowMs = System.currentTimeMillis();
-    ReadBound start = bound("--from", from, ReadBound.START, nowMs);
-    ReadBound end = bound("--until", until, ReadBound.END, nowMs);
+    ReadBound start = bound("--from", from, ReadBound.START, nowMs, terminal);
+    ReadBound end = bound("--until", until, ReadBound.END, nowMs, terminal);
     refuseIf(start.kind() == end.kind() && start.value() > end.value(), "--until is before --from");
     if (raw) {
       options.keyFormat = FieldEncoding.TEXT;
       options.valueFormat = FieldEncoding.TEXT;
     }
-    Terminal terminal = call.terminal();
     var out = new BufferedOutputStream(terminal.out(), BUFFER_BYTES);
     var selector =
         new RecordSelector(
@@ -163,7 +179,7 @@ public final class ConsumeCommand implements CommandAction {
             options.json
                 ? new JsonRecordPrinter(
                     out, terminal.displayed(), options, () -> servers.require(call).client())
-                : new TextRecordPrinter(out, terminal.displayed(), options, columns),
+                : new TextRecordPrinter(out, terminal.displayed(), options, template()),
             () -> servers.clientOrNull(call),
             terminal);
     if (options.keyFormat == FieldEncoding.SCHEMA || options.valueFormat == FieldEncoding.SCHEMA) {
@@ -171,49 +187,31 @@ public final class ConsumeCommand implements CommandAction {
     }
 
     TopicTracker tracker = options.tracker(call, servers.cluster(call), topics);
-    GroupBookmark bookmark = group == null ? null : new GroupBookmark(tracker, group);
-    ReadRange range = range(tracker, start, end, bookmark);
-    var reader = new RangeReader(tracker, range);
-    var sink =
-        new RangeReader.Sink() {
-          private long printed;
-          private boolean hinted;
-
-          @Override
-          public boolean accept(PartitionId id, Record record) throws IOException {
-            // With a group, --from applies only where nothing is committed.
-            if ((bookmark != null || !start.follows(record)) && selector.offer(id, record)) {
-              printed++;
-            }
-            return printed < count;
-          }
-
-          @Override
-          public boolean flush() throws IOException, InterruptedException {
-            out.flush();
-            if (terminal.out().checkError()) {
-              return false;
-            }
-            if (bookmark != null && bookmark.isDue()) {
-              bookmark.save(reader.positions());
-            }
-            String hint = hinted ? null : selector.hint();
-            if (hint != null) {
-              hinted = true;
-              terminal.notice(hint);
-            }
-            return true;
-          }
-        };
-    try {
-      reader.read(sink);
-    } finally {
-      out.flush();
+    ReadRange range = range(tracker, start, end);
+    var run =
+        new ConsumeRun(
+            tracker,
+            selector,
+            out,
+            terminal,
+            count,
+            from != null ? "--from" : last != null ? "--last" : null);
+    if (group == null) {
+      run.readAlone(range, start);
+    } else {
+      if (Stream.of(exactKey, keyPart, valuePart, headerPart, regex, where)
+          .anyMatch(Objects::nonNull)) {
+        terminal.notice(
+            "Group " + group + " also moves past the records that the filters leave out.");
+      }
+      call.resources().add(new ShutdownInterrupt());
+      if (join) {
+        run.readAsMember(range, group, topics);
+      } else {
+        run.readFromOffsets(range, group);
+      }
     }
-    if (bookmark != null && !terminal.out().checkError()) {
-      bookmark.save(reader.positions());
-    }
-    return reader.hasLostRecords() ? 1 : 0;
+    return run.isIncomplete() ? 1 : 0;
   }
 
   private void validate() {
@@ -227,21 +225,48 @@ public final class ConsumeCommand implements CommandAction {
     refuseIf(
         raw && (options.keyFormat != null || options.valueFormat != null),
         "--raw cannot be used with --key-format or --value-format");
-    refuseIf("".equals(group), "--group must not be empty");
     refuseIf(
-        Stream.of(keyPart, valuePart, headerPart).anyMatch(""::equals),
+        group != null && (group.isEmpty() || !group.equals(group.strip())),
+        "--group must not be empty, or have white space around it");
+    refuseIf(join && group == null, "--join needs --group");
+    refuseIf(
+        join && !partitions.isEmpty(),
+        "Give either --join or --partition, because the group assigns a member's partitions");
+    refuseIf(
+        format != null
+            && (options.json
+                || !columns.isEmpty()
+                || options.separator != null
+                || options.delimiter != null),
+        "--format cannot be used with --json, --print, --key-separator or --delimiter");
+    refuseIf(
+        Stream.of(keyPart, valuePart, headerPart, regex).anyMatch(""::equals),
         "The text to search for must not be empty");
   }
 
-  private static ReadBound bound(
-      String option, @Nullable String text, ReadBound byDefault, long nowMs) {
-    return text == null
-        ? byDefault
-        : RecordOptions.argument(() -> ReadBound.parse(option, text, nowMs));
+  private RecordTemplate template() {
+    if (format != null) {
+      return RecordTemplate.parse(format);
+    }
+    return RecordTemplate.of(
+        !columns.isEmpty()
+            ? columns
+            : options.separator == null
+                ? List.of(RecordPrinter.Column.VALUE)
+                : List.of(RecordPrinter.Column.KEY, RecordPrinter.Column.VALUE),
+        Objects.requireNonNullElse(options.separatorBytes(), new byte[] {'\t'}),
+        options.delimiterBytes());
   }
 
-  private ReadRange range(
-      TopicTracker tracker, ReadBound start, ReadBound end, @Nullable GroupBookmark bookmark)
+  private static ReadBound bound(
+      String option, @Nullable String text, ReadBound byDefault, long nowMs, Terminal terminal) {
+    return text == null
+        ? byDefault
+        : RecordOptions.argument(
+            () -> ReadBound.parse(option, text, nowMs, ZoneId.systemDefault(), terminal::notice));
+  }
+
+  private ReadRange range(TopicTracker tracker, ReadBound start, ReadBound end)
       throws IOException, InterruptedException {
     Set<PartitionId> ids = new HashSet<>(partitions.isEmpty() ? tracker.partitions() : Set.of());
     topics.forEach(
@@ -251,9 +276,6 @@ public final class ConsumeCommand implements CommandAction {
     var offsets = new OffsetFinder(tracker, ids, committed);
     Map<PartitionId, Long> starts = last == null ? offsets.from(start) : offsets.last(last, end);
     return new ReadRange(
-        bookmark == null ? starts : bookmark.resume(starts),
-        follows ? null : offsets.until(end),
-        follows && partitions.isEmpty(),
-        committed);
+        starts, follows ? null : offsets.until(end), follows && partitions.isEmpty(), committed);
   }
 }

@@ -6,6 +6,7 @@ import io.castellan.server.ops.records.RecordText;
 import io.castellan.server.ops.schemas.RegistryClient;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +38,16 @@ final class FieldEncoder {
   private final FieldEncoding format;
   private final Supplier<RegistryClient> registry;
   private final int schemaId;
+  private final Consumer<String> onGuess;
 
   /** Loads the schema, so that a wrong one fails before any line is read. */
-  FieldEncoder(Choice choice, String topic, Supplier<RegistryClient> registry) {
+  FieldEncoder(
+      Choice choice, String topic, Supplier<RegistryClient> registry, InputWarnings warnings) {
+    onGuess =
+        guess ->
+            warnings.warn(
+                choice.field,
+                "The " + choice.field + " is ambiguous, and is sent as the first type. " + guess);
     this.choice = choice;
     this.registry = registry;
     format = Objects.requireNonNullElse(choice.format, FieldEncoding.TEXT);
@@ -70,6 +78,19 @@ final class FieldEncoder {
     return format == FieldEncoding.SCHEMA;
   }
 
+  boolean isText() {
+    return format == FieldEncoding.TEXT;
+  }
+
+  int schemaId() {
+    return schemaId;
+  }
+
+  /** Returns the Protobuf message of the options, or else the line's. */
+  @Nullable String message(@Nullable String ofLine) {
+    return choice.message == null ? ofLine : choice.message;
+  }
+
   byte[] encode(byte[] text) {
     return format == FieldEncoding.TEXT ? text : encode(utf8(text), null);
   }
@@ -77,10 +98,15 @@ final class FieldEncoder {
   /** Encodes text. The Protobuf message applies unless the options name one. */
   byte[] encode(String text, @Nullable String message) {
     return hasSchema()
-        ? registry
-            .get()
-            .encode(choice.field, text, schemaId, choice.message == null ? message : choice.message)
+        ? encode(text, schemaId, message, true)
         : format.encode("The " + choice.field, text);
+  }
+
+  /** Encodes JSON with a schema. An ambiguous value is a warning if it may guess, or else fails. */
+  byte[] encode(String json, int id, @Nullable String message, boolean mayGuess) {
+    return registry
+        .get()
+        .encode(choice.field, json, id, message(message), mayGuess ? onGuess : null);
   }
 
   static String utf8(byte[] bytes) {

@@ -9,6 +9,7 @@ import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -26,6 +27,7 @@ final class InputLines implements AutoCloseable {
 
   private final InputStream in;
   private final byte[] delimiter;
+  private final boolean crLf;
   private final BoundedWorkerPool reader = new BoundedWorkerPool("input", 1, 1);
   private CompletableFuture<Integer> reading;
   private byte[] chunk = new byte[CHUNK_BYTES];
@@ -37,10 +39,14 @@ final class InputLines implements AutoCloseable {
 
   private boolean ended;
 
-  /** The delimiter is one byte, or none if the whole stream is one line. */
+  /**
+   * The delimiter is one byte, none if the whole stream is one line, or CR LF, of which the CR is
+   * optional.
+   */
   InputLines(InputStream in, byte[] delimiter) {
     this.in = in;
     this.delimiter = delimiter;
+    crLf = delimiter.length == 2;
     reading = readInto(spare);
   }
 
@@ -76,8 +82,15 @@ final class InputLines implements AutoCloseable {
 
   /** Returns the next line without its delimiter, or null if none has arrived in full. */
   byte @Nullable [] next() throws IOException {
+    byte[] line = split();
+    return line != null && crLf && endsWithReturn(line)
+        ? Arrays.copyOf(line, line.length - 1)
+        : line;
+  }
+
+  private byte @Nullable [] split() throws IOException {
     int start = unread.readerIndex();
-    int found = delimiter.length == 0 ? -1 : unread.bytesBefore(delimiter[0]);
+    int found = delimiter.length == 0 ? -1 : unread.bytesBefore(delimiter[delimiter.length - 1]);
     int length = found < 0 ? unread.readableBytes() : found;
     unread.skipBytes(found < 0 ? length : length + 1);
     if (found >= 0 && partial.size() == 0) {
@@ -99,6 +112,36 @@ final class InputLines implements AutoCloseable {
 
   boolean hasEnded() {
     return ended;
+  }
+
+  static boolean endsWithReturn(byte[] line) {
+    return line.length > 0 && line[line.length - 1] == '\r';
+  }
+
+  static boolean startsWithMark(byte[] line) {
+    return line.length >= 3
+        && line[0] == (byte) 0xef
+        && line[1] == (byte) 0xbb
+        && line[2] == (byte) 0xbf;
+  }
+
+  static boolean isBlank(byte[] line) {
+    for (byte b : line) {
+      if (b != ' ' && b != '\t' && b != '\r' && b != '\n') {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Returns the first line of a text file without its byte order mark. Fails for UTF-16. */
+  static byte[] withoutMark(byte[] line) throws IOException {
+    String start = new String(line, 0, Math.min(line.length, 8), StandardCharsets.ISO_8859_1);
+    if (start.matches("(?s)(\\xff\\xfe|\\xfe\\xff).*|([ -~]\\x00){4}|(\\x00[ -~]){4}")) {
+      throw new IOException(
+          "The input seems to be UTF-16. Convert it, as with iconv -f UTF-16 -t UTF-8, or add -D '\\n' to send its bytes.");
+    }
+    return startsWithMark(line) ? Arrays.copyOfRange(line, 3, line.length) : line;
   }
 
   private CompletableFuture<Integer> readInto(byte[] buffer) {

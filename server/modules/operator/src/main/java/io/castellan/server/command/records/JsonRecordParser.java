@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.json.JsonFactories;
@@ -19,12 +20,15 @@ import io.castellan.server.ops.records.RecordFormats;
 import io.castellan.server.ops.records.RecordText;
 import io.castellan.server.ops.records.StoredFields;
 import io.castellan.server.ops.schemas.RegistryClient;
+import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.SchemaJson;
 import io.castellan.server.schemas.SchemaLimits;
+import io.castellan.server.schemas.UnionStyle;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -74,13 +78,11 @@ final class JsonRecordParser {
 
   private final FieldEncoder keys;
   private final FieldEncoder values;
-  private final Supplier<RegistryClient> registry;
   private final RecordDecoder decoder;
 
   JsonRecordParser(FieldEncoder keys, FieldEncoder values, Supplier<RegistryClient> registry) {
     this.keys = keys;
     this.values = values;
-    this.registry = registry;
     decoder =
         new RecordDecoder(
             "",
@@ -93,6 +95,7 @@ final class JsonRecordParser {
   /** Returns a record with a mutable list of headers. */
   OutgoingRecord parse(long number, byte[] line, long nowMs) throws IOException {
     String source = FieldEncoder.utf8(line);
+    require(!source.isBlank(), "It is empty.");
     try (JsonParser in = JSON.createParser(source.toCharArray())) {
       in.nextToken();
       Map<String, Value> fields = object(in, source, FIELDS);
@@ -144,8 +147,9 @@ final class JsonRecordParser {
       FieldEncoder encoder,
       List<RecordHeader> headers) {
     String idHeader = name.equals("key") ? StoredFields.KEY_ID : StoredFields.VALUE_ID;
+    String message = text(fields, name + "Message");
     String original = text(fields, name + "Bytes");
-    if (original != null && !encoder.hasSchema()) {
+    if (original != null) {
       byte[] bytes = bytes(name + "Bytes", original, "base64");
       ByteBuf id = null;
       for (RecordHeader header : headers) {
@@ -153,22 +157,40 @@ final class JsonRecordParser {
           id = Unpooled.wrappedBuffer(header.value());
         }
       }
-      if (decodesTo(bytes, id, json)) {
-        return bytes;
+      if (!encoder.hasSchema()) {
+        if (decodesTo(bytes, id, json) || isPlainForm(bytes, id, json)) {
+          return bytes;
+        }
+      } else if (id == null && Framing.schemaId(ByteBuffer.wrap(bytes)).isPresent()) {
+        // If the target's schema reads the same from the payload, that keeps what JSON hides.
+        ByteBuffer.wrap(bytes).putInt(1, encoder.schemaId());
+        if (decodesTo(bytes, null, json)
+            && Objects.equals(
+                encoder.message(message),
+                decoder.messageName(Unpooled.wrappedBuffer(bytes), null))) {
+          return bytes;
+        }
       }
     }
     // The new bytes start with their schema's id, which such a header would contradict.
     headers.removeIf(header -> header.key().equals(idHeader));
-    String message = text(fields, name + "Message");
+    // 0.5 named no branch, and added the bytes if the first one was wrong.
+    boolean mayGuess = original == null;
     if (encoder.hasSchema()) {
-      return encoder.encode(json, message);
+      return encoder.encode(json, encoder.schemaId(), message, mayGuess);
     }
     Long id = number(fields, name + "SchemaId", Integer.MAX_VALUE);
     if (id == null) {
       throw OperationException.badRequest(
           "It has no \"" + name + "SchemaId\". Add --" + name + "-format schema.");
     }
-    return registry.get().encode(name, json, id.intValue(), message);
+    return encoder.encode(json, id.intValue(), message, mayGuess);
+  }
+
+  /** Returns whether the JSON is what 0.5 printed for an Avro record. */
+  private boolean isPlainForm(byte[] bytes, @Nullable ByteBuf idHeader, String json) {
+    JsonNode plain = decoder.avro(Unpooled.wrappedBuffer(bytes), idHeader, UnionStyle.PLAIN);
+    return plain != null && isSame(plain.toString(), json);
   }
 
   /** Returns whether the JSON has not been edited since it was decoded. */
@@ -181,9 +203,12 @@ final class JsonRecordParser {
       throw OperationException.unavailable(failure);
     }
     String text = decoded == null ? null : decoded.text();
+    return text != null && isSame(text, json);
+  }
+
+  private static boolean isSame(String text, String json) {
     try {
-      return text != null
-          && (text.equals(json) || SchemaJson.parse(text).equals(SchemaJson.parse(json)));
+      return text.equals(json) || SchemaJson.parse(text).equals(SchemaJson.parse(json));
     } catch (InvalidDataException e) {
       throw OperationException.badRequest(e.getMessage() + ".");
     }

@@ -135,7 +135,8 @@ final class JsonRecordPrinter implements RecordPrinter {
     if (message != null) {
       json.writeStringField(name + "Message", message);
     }
-    // JSON does not always determine the bytes: it hides the branch of an Avro union, for example.
+    // JSON does not always determine the bytes: it hides the order of Protobuf's fields, for
+    // example.
     boolean determined;
     try {
       determined =

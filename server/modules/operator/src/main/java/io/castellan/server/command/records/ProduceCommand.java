@@ -8,11 +8,13 @@ import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.CommandAction;
 import io.castellan.server.cli.Invocation;
+import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.lane.ShutdownInterrupt;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.ops.records.OutgoingRecord;
+import io.castellan.server.ops.records.RecordWarnings;
 import io.castellan.server.ops.records.TopicTracker;
 import io.castellan.server.ops.records.TopicWriter;
 import io.castellan.server.ops.schemas.RegistryClient;
@@ -21,9 +23,9 @@ import io.castellan.server.ops.topics.TopicGuard;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -64,6 +66,11 @@ public final class ProduceCommand implements CommandAction {
       names = "--repartition",
       description = "With --json, ignore the partitions that the lines name")
   boolean repartition;
+
+  @Option(
+      names = "--new-timestamps",
+      description = "With --json, give each record the current time in place of its line's")
+  boolean newTimestamps;
 
   @Option(
       names = {"-z", "--compression"},
@@ -130,11 +137,19 @@ public final class ProduceCommand implements CommandAction {
         keyChoice.format() != null && key == null && !linesHaveKeys,
         "The records have no keys to encode. Add --key, --key-separator or --json");
     refuseIf(repartition && !options.json, "--repartition needs --json");
+    refuseIf(newTimestamps && !options.json, "--new-timestamps needs --json");
+    if (repartition && partition != null) {
+      call.terminal().notice("--repartition has no effect with --partition.");
+    }
     refuseIf(partition != null && partition < 0, "--partition must not be negative");
     refuseIf(
         InternalTopics.contains(topic),
         "Cannot produce to " + topic + ", in which the servers store their own state");
-    List<RecordHeader> headers = headerTexts.stream().map(ProduceCommand::header).toList();
+    List<RecordHeader> headers =
+        headerTexts.stream().map(text -> header(text, call.terminal())).toList();
+    if ("".equals(key) && !"".equals(options.nullMarker)) {
+      call.terminal().notice("--key is empty, so all records get the same empty key.");
+    }
 
     TopicTracker tracker = options.tracker(call, servers.cluster(call), List.of(topic));
     TopicGuard.REMOTE.check(new KafkaClusterClient(servers.cluster(call)), topic, "produce to");
@@ -142,25 +157,67 @@ public final class ProduceCommand implements CommandAction {
       tracker.require(topic, partition);
     }
     Supplier<RegistryClient> registry = () -> servers.require(call).client();
-    var keys = new FieldEncoder(keyChoice, topic, registry);
-    var values = new FieldEncoder(valueChoice, topic, registry);
+    var warnings = new InputWarnings(call.terminal());
+    var keys = new FieldEncoder(keyChoice, topic, registry, warnings);
+    var values = new FieldEncoder(valueChoice, topic, registry, warnings);
     LineParser parser =
         options.json
             ? jsonParser(new JsonRecordParser(keys, values, registry), headers)
-            : textParser(keys, values, headers);
+            : textParser(new TextRecordParser(options, key, keys, values, warnings), headers);
     var writer = new TopicWriter(tracker, topic, compression);
     call.resources().add(new ShutdownInterrupt());
     if (call.terminal().interactive() && options.delimiter == null) {
       call.terminal().notice("Type one record on each line, and end with Ctrl-D.");
     }
-    send(call.terminal().in(), parser, writer);
+    RecordWarnings checks = checks(call, tracker.partitions().size(), warnings);
+    send(call.terminal().in(), parser, writer, checks, warnings);
+    checks.finish();
     TopicWriter.Outcome outcome = writer.finish();
     call.terminal().notice(report(outcome, servers.target(call)));
     return outcome.failure() == null ? 0 : 1;
   }
 
-  private void send(InputStream in, LineParser parser, TopicWriter writer) {
+  private RecordWarnings checks(Invocation call, int partitions, InputWarnings warnings) {
+    var checks =
+        new RecordWarnings(
+            topic,
+            partitions,
+            () -> RecordWarnings.retentionMs(servers.cluster(call), topic),
+            subject -> servers.hasSubject(call, topic, subject),
+            (kind, text) -> warnings.warn(kind, text + remedy(kind)));
+    if (options.keyFormat != null) {
+      checks.skip(RecordWarnings.Kind.KEY_SCHEMA);
+    }
+    if (options.valueFormat != null) {
+      checks.skip(RecordWarnings.Kind.VALUE_SCHEMA);
+    }
+    return checks;
+  }
+
+  private String remedy(RecordWarnings.Kind kind) {
+    return switch (kind) {
+      case PARTITION ->
+          partition == null
+              ? " To choose by the key, add --repartition."
+              : " To choose by the key, leave out --partition.";
+      case RETENTION -> " To keep them, raise retention.ms first, or add --new-timestamps.";
+      case TIME_UNIT -> "";
+      case KEY_SCHEMA -> " Add --key-format schema, or --key-format text if that is intended.";
+      case VALUE_SCHEMA ->
+          " Add --value-format schema, or --value-format text if that is intended.";
+    };
+  }
+
+  private void send(
+      InputStream in,
+      LineParser parser,
+      TopicWriter writer,
+      RecordWarnings checks,
+      InputWarnings warnings) {
     long number = 1;
+    boolean endsBlank = false;
+    // A blank line that is no record is an error only if more follows.
+    OperationException blankError = null;
     try (var lines = new InputLines(in, options.delimiterBytes())) {
       while (!lines.hasEnded() && !writer.hasFailed()) {
         boolean arrived = lines.await(writer.isIdle() ? Long.MAX_VALUE : PAUSE_MS);
@@ -168,9 +225,32 @@ public final class ProduceCommand implements CommandAction {
           writer.poll(!arrived);
         }
         long nowMs = System.currentTimeMillis();
-        for (byte[] line; !writer.hasFailed() && (line = lines.next()) != null; number++) {
-          writer.add(parser.parse(number, line, nowMs));
+        for (byte[] read; !writer.hasFailed() && (read = lines.next()) != null; ) {
+          warnings.onLine(number);
+          byte[] line = number == 1 ? firstLine(read, warnings) : read;
+          boolean blank = InputLines.isBlank(line);
+          if (blankError != null && !blank) {
+            throw blankError;
+          } else if (blankError == null) {
+            OutgoingRecord record;
+            try {
+              record = parser.parse(number, line, nowMs);
+            } catch (OperationException e) {
+              if (!blank) {
+                throw e;
+              }
+              blankError = e;
+              continue;
+            }
+            checks.check(record, nowMs);
+            writer.add(record);
+            endsBlank = blank && record.value() != null && options.separator == null;
+            number++;
+          }
         }
+      }
+      if (endsBlank && number > 2 && !writer.hasFailed()) {
+        warnings.warn("The last line is empty, and is sent as a record too.");
       }
     } catch (IOException | OperationException | ConfigException e) {
       writer.fail(number, String.valueOf(e.getMessage()));
@@ -179,30 +259,18 @@ public final class ProduceCommand implements CommandAction {
     }
   }
 
-  private LineParser textParser(
-      FieldEncoder keys, FieldEncoder values, List<RecordHeader> headers) {
-    String keyText = key;
-    byte[] fixedKey =
-        keyText == null ? null : RecordOptions.argument(() -> keys.encode(keyText, null));
-    byte[] separator = options.separatorBytes();
-    byte[] nullMarker = options.nullMarker == null ? null : options.nullMarker.getBytes(UTF_8);
-    return (number, line, nowMs) -> {
-      byte[] encodedKey = fixedKey;
-      byte[] value = line;
-      if (separator != null) {
-        int at = indexOf(separator, line);
-        byte[] first = Arrays.copyOf(line, at);
-        encodedKey = Arrays.equals(first, nullMarker) ? null : keys.encode(first);
-        value = Arrays.copyOfRange(line, at + separator.length, line.length);
-      }
-      return new OutgoingRecord(
-          number,
-          partition,
-          nowMs,
-          encodedKey,
-          Arrays.equals(value, nullMarker) ? null : values.encode(value),
-          headers);
-    };
+  /** With a delimiter of the user's choice, the input need not be a text file. */
+  private byte[] firstLine(byte[] line, InputWarnings warnings) throws IOException {
+    byte[] text =
+        options.delimiter == null || options.isCrLf() ? InputLines.withoutMark(line) : line;
+    if (text.length < line.length && options.delimiter == null && !options.json) {
+      warnings.warn("Its byte order mark is left out. To send it, add -D '\\n'.");
+    }
+    return text;
+  }
+
+  private LineParser textParser(TextRecordParser text, List<RecordHeader> headers) {
+    return (number, line, nowMs) -> text.parse(number, line, nowMs, partition, headers);
   }
 
   private LineParser jsonParser(JsonRecordParser json, List<RecordHeader> headers) {
@@ -212,26 +280,22 @@ public final class ProduceCommand implements CommandAction {
       return new OutgoingRecord(
           number,
           partition != null || repartition ? partition : read.partition(),
-          read.timestampMs(),
+          newTimestamps ? nowMs : read.timestampMs(),
           read.key(),
           read.value(),
           read.headers());
     };
   }
 
-  private static int indexOf(byte[] separator, byte[] line) {
-    for (int at = 0; at + separator.length <= line.length; at++) {
-      if (line[at] == separator[0]
-          && Arrays.equals(line, at, at + separator.length, separator, 0, separator.length)) {
-        return at;
-      }
-    }
-    throw OperationException.badRequest("It has no key separator.");
-  }
-
-  private static RecordHeader header(String text) {
+  private static RecordHeader header(String text, Terminal terminal) {
     int equals = text.indexOf('=');
     refuseIf(equals < 1, "--header must be NAME=VALUE");
+    if (Pattern.compile(", ?[\\w.-]+=").matcher(text).find(equals)) {
+      terminal.notice(
+          "All that follows the first = is the value of header "
+              + text.substring(0, equals)
+              + ". For several headers, repeat --header.");
+    }
     return new RecordHeader(text.substring(0, equals), text.substring(equals + 1).getBytes(UTF_8));
   }
 

@@ -39,7 +39,7 @@ final class RecordOptions {
       names = {"-D", "--delimiter"},
       paramLabel = "CHAR",
       description =
-          "What ends a record, such as \\0 (default: \\n). With '', nothing does, so a whole file is one record")
+          "What ends a record, such as \\0, or \\r\\n for Windows (default: \\n). With '', nothing does, so a whole file is one record")
   @Nullable String delimiter;
 
   @Option(
@@ -72,8 +72,10 @@ final class RecordOptions {
         json && (separator != null || nullMarker != null),
         "--json cannot be used with --key-separator or --null-marker");
     refuseIf(json && delimiter != null, "--json cannot be used with --delimiter");
-    refuseIf(delimiterBytes().length > 1, "--delimiter must be one ASCII character, or empty");
-    String end = new String(delimiterBytes(), UTF_8);
+    refuseIf(
+        delimiterBytes().length > 1 && !isCrLf(),
+        "--delimiter must be one ASCII character, \\r\\n, or empty");
+    String end = isCrLf() ? "\n" : new String(delimiterBytes(), UTF_8);
     refuseIf(
         separator != null
             && (separator.isEmpty() || (!end.isEmpty() && unescape(separator).contains(end))),
@@ -92,8 +94,12 @@ final class RecordOptions {
     return (delimiter == null ? "\n" : unescape(delimiter)).getBytes(UTF_8);
   }
 
+  boolean isCrLf() {
+    return delimiter != null && unescape(delimiter).equals("\r\n");
+  }
+
   private static String unescape(String text) {
-    return text.replace("\\t", "\t").replace("\\n", "\n").replace("\\0", "\0");
+    return text.replace("\\t", "\t").replace("\\r", "\r").replace("\\n", "\n").replace("\\0", "\0");
   }
 
   TopicTracker tracker(Invocation call, ClusterClient cluster, List<String> topics)

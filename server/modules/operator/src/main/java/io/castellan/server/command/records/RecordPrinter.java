@@ -17,6 +17,7 @@ interface RecordPrinter {
     VALUE
   }
 
+  /** Returns whether it prints the decoded form of the key, or of the value. */
   default boolean prints(Column column) {
     return true;
   }

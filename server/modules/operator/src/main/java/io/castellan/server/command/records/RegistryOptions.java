@@ -3,15 +3,20 @@ package io.castellan.server.command.records;
 import io.castellan.server.cli.ClusterOptions;
 import io.castellan.server.cli.ClusterTarget;
 import io.castellan.server.cli.Invocation;
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.ops.schemas.RegistryConnection;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -19,6 +24,7 @@ import picocli.CommandLine.Option;
 /** The options that choose a cluster and its schema registry. It connects to each on first use. */
 final class RegistryOptions {
   private static final String OPTION = "--schema-registry";
+  private static final long LOOKUP_MS = 5_000;
 
   @Mixin ClusterOptions clusterOptions = new ClusterOptions();
 
@@ -33,6 +39,7 @@ final class RegistryOptions {
   private @Nullable ClusterClient cluster;
   private @Nullable RegistryConnection registry;
   private boolean searched;
+  private @Nullable List<String> subjects;
 
   ClusterTarget target(Invocation call) {
     if (target == null) {
@@ -72,6 +79,46 @@ final class RegistryOptions {
   @Nullable RegistryClient clientOrNull(Invocation call) {
     RegistryConnection found = find(call);
     return found == null ? null : found.client();
+  }
+
+  /**
+   * Returns whether a topic's key or value has this subject. It serves only a warning, so a
+   * registry that fails or is slow counts as having none.
+   */
+  boolean hasSubject(Invocation call, String topic, String subject) {
+    if (subjects == null) {
+      cluster(call); // The worker then only reads this object.
+      var found = new CompletableFuture<List<String>>();
+      var worker = new BoundedWorkerPool("subjects", 1, 1);
+      worker.tryExecute(
+          () -> {
+            try {
+              RegistryConnection own = search(call);
+              found.complete(
+                  Stream.of(topic + "-key", topic + "-value")
+                      .filter(name -> own != null && exists(own.client(), name))
+                      .toList());
+            } catch (OperationException | ConfigException e) {
+              found.complete(List.of());
+            }
+          });
+      try {
+        subjects =
+            ClusterClient.await(
+                found.completeOnTimeout(List.of(), LOOKUP_MS, TimeUnit.MILLISECONDS));
+      } finally {
+        worker.shutdown();
+      }
+    }
+    return subjects.contains(subject);
+  }
+
+  private static boolean exists(RegistryClient registry, String subject) {
+    try {
+      return !registry.versions(subject).isEmpty();
+    } catch (OperationException e) {
+      return false;
+    }
   }
 
   private @Nullable RegistryConnection find(Invocation call) {

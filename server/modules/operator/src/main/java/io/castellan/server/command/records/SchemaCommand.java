@@ -8,6 +8,8 @@ import io.castellan.server.cli.Invocation;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.cli.TextTable;
 import io.castellan.server.command.OutputOptions;
+import io.castellan.server.config.ConfigNameTypoSuggester;
+import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.schemas.RegistryClient;
 import io.castellan.server.ops.schemas.RegistryConnection;
 import io.castellan.server.ops.schemas.SchemaVerdict;
@@ -54,6 +56,30 @@ public final class SchemaCommand {
   record Deletion(String subject, List<Integer> versions, boolean permanent) {}
 
   record Setting(@Nullable String subject, String compatibility) {}
+
+  /** Returns the subject that the user may have meant, as a sentence after a space, or nothing. */
+  private static String suggestion(RegistryClient registry, String subject) {
+    List<String> others;
+    try {
+      others = registry.subjects().stream().filter(name -> !name.equals(subject)).toList();
+    } catch (OperationException notAllowed) {
+      return "";
+    }
+    String nearest =
+        others.contains(subject + "-value")
+            ? subject + "-value"
+            : ConfigNameTypoSuggester.nearest(subject, others);
+    return nearest == null ? "" : " Did you mean " + nearest + "?";
+  }
+
+  /** Returns false if the user may not read the subject, which need not prevent a change. */
+  private static boolean isNew(RegistryClient registry, String subject) {
+    try {
+      return registry.findLatest(subject) == null;
+    } catch (OperationException unknown) {
+      return false;
+    }
+  }
 
   @Command(
       name = "list",
@@ -165,7 +191,14 @@ public final class SchemaCommand {
       Terminal terminal = call.terminal();
       SchemaText schema = proposal.read(terminal, () -> servers.require(call).client());
       RegistryConnection registry = servers.require(call);
+      String similar =
+          isNew(registry.client(), proposal.subject)
+              ? suggestion(registry.client(), proposal.subject)
+              : "";
       Summary created = Summary.of(registry.client().register(proposal.subject, schema, normalize));
+      if (!similar.isEmpty()) {
+        terminal.notice("Subject " + proposal.subject + " is new." + similar);
+      }
       output.print(
           terminal,
           created,
@@ -188,6 +221,11 @@ public final class SchemaCommand {
       name = "check",
       description = "Exit with 0 if a schema could be a subject's next version")
   static final class Check implements CommandAction {
+    @Option(
+        names = "--allow-new",
+        description = "Accept any valid schema if the subject has no version yet")
+    boolean allowNew;
+
     @Mixin SchemaFileOptions proposal = new SchemaFileOptions();
     @Mixin RegistryOptions servers = new RegistryOptions();
     @Mixin OutputOptions output = new OutputOptions();
@@ -200,7 +238,12 @@ public final class SchemaCommand {
       boolean isNew = registry.findLatest(proposal.subject) == null;
       if (isNew) {
         registry.parse(schema);
-        terminal.notice("Subject " + proposal.subject + " has no version to compare with.");
+        String problem = "Subject " + proposal.subject + " has no version to compare with.";
+        if (!allowNew) {
+          throw OperationException.notFound(
+              problem + suggestion(registry, proposal.subject) + " If it is new, add --allow-new.");
+        }
+        terminal.notice(problem);
       }
       SchemaVerdict verdict =
           isNew ? new SchemaVerdict(true, List.of()) : registry.check(proposal.subject, schema);
@@ -285,6 +328,9 @@ public final class SchemaCommand {
     public int run(Invocation call) {
       Terminal terminal = call.terminal();
       RegistryClient registry = servers.require(call).client();
+      if (subject != null && isNew(registry, subject)) {
+        terminal.notice("Subject " + subject + " has no version." + suggestion(registry, subject));
+      }
       if (level != null) {
         registry.setCompatibilityLevel(subject, level);
       }

@@ -1,16 +1,22 @@
 package io.castellan.server.command.records;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.cli.Terminal;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.ops.records.RecordText;
 import io.castellan.server.ops.schemas.RegistryClient;
+import io.castellan.server.schemas.InvalidSchemaException;
+import io.castellan.server.schemas.SchemaJson;
 import io.castellan.server.schemas.SchemaLimits;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaText;
 import io.castellan.server.schemas.SchemaType;
+import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -24,6 +30,13 @@ import picocli.CommandLine.Parameters;
 /** The arguments that propose a schema for a subject. */
 final class SchemaFileOptions {
   private static final Pattern REFERENCE = Pattern.compile("([^=]+)=(.+?)(?::(\\d{1,9}|latest))?");
+  private static final Pattern KEYWORD =
+      Pattern.compile(
+          "\\$.+|type|properties|items|required|definitions|(all|any|one)Of|enum|const|not|if"
+              + "|(additional|pattern|unevaluated|min|max)Properties|propertyNames"
+              + "|(additional|prefix|unevaluated|unique|min|max)Items|contains"
+              + "|dependencies|dependent(Required|Schemas)|pattern|(min|max)Length"
+              + "|minimum|maximum|exclusiveM(in|ax)imum|multipleOf");
   private static final int MAX_BYTES = 4 * SchemaLimits.MAX_SCHEMA_CHARS;
 
   @Parameters(index = "0", paramLabel = "SUBJECT", description = "A subject, such as orders-value")
@@ -45,6 +58,9 @@ final class SchemaFileOptions {
   List<String> references = new ArrayList<>();
 
   SchemaText read(Terminal terminal, Supplier<RegistryClient> registry) {
+    RecordOptions.refuseIf(
+        subject.isEmpty() || !subject.equals(subject.strip()),
+        "The subject is empty, or has white space around it");
     SchemaType chosen =
         type != null
             ? type
@@ -57,19 +73,58 @@ final class SchemaFileOptions {
                       "The file's name does not tell the schema's type. Add --type avro, protobuf or json");
             };
     byte[] bytes;
-    try (InputStream in = file.equals("-") ? terminal.in() : new FileInputStream(file)) {
+    // FileInputStream's own readNBytes asks for the position, which a pipe does not have.
+    try (InputStream in =
+        file.equals("-") ? terminal.in() : new BufferedInputStream(new FileInputStream(file))) {
       bytes = in.readNBytes(MAX_BYTES + 1);
     } catch (IOException e) {
-      throw new ConfigException("Cannot read " + e.getMessage());
+      throw new ConfigException(
+          "Cannot read " + (file.equals("-") ? "the input: " : "") + e.getMessage());
     }
-    String text = bytes.length > MAX_BYTES ? null : RecordText.utf8(bytes, true);
+    String text = bytes.length > MAX_BYTES ? null : decode(bytes);
     if (text == null || text.isBlank()) {
       throw new ConfigException(file + " is empty, too large for a schema, or not UTF-8");
     }
+    if (type == null && chosen == SchemaType.JSON) {
+      checkJsonSchema(text);
+    }
     return new SchemaText(
-        chosen,
-        text.charAt(0) == 0xfeff ? text.substring(1) : text,
-        references.stream().map(each -> reference(each, registry)).toList());
+        chosen, text, references.stream().map(each -> reference(each, registry)).toList());
+  }
+
+  /** Reads UTF-8, or UTF-16 with a byte order mark, as PowerShell writes it. */
+  private static @Nullable String decode(byte[] bytes) {
+    int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
+    String text =
+        mark == 0xfeff || mark == 0xfffe
+            ? new String(bytes, StandardCharsets.UTF_16)
+            : RecordText.utf8(bytes, true);
+    if (text == null || text.indexOf(0) >= 0) {
+      return null;
+    }
+    // Only a line feed ends a comment, so the first one would hide the rest of the file.
+    return (text.contains("\n") ? text : text.replace('\r', '\n')).replaceFirst("^\\ufeff", "");
+  }
+
+  /** JSON Schema ignores unknown keywords, so almost any JSON is a schema that checks nothing. */
+  private void checkJsonSchema(String text) {
+    JsonNode root;
+    try {
+      root = SchemaJson.parseSchema(text);
+    } catch (InvalidSchemaException e) {
+      return; // The registry says why.
+    }
+    RecordOptions.refuseIf(
+        root.isArray() || root.path("type").asText().matches("record|enum|fixed"),
+        file + " seems to be an Avro schema. Add --type avro");
+    RecordOptions.refuseIf(
+        root.path("schema").isTextual(),
+        file + " has the schema as a string in the field \"schema\". Give the schema itself");
+    RecordOptions.refuseIf(
+        !root.isEmpty()
+            && root.propertyStream().noneMatch(each -> KEYWORD.matcher(each.getKey()).matches()),
+        file
+            + " has none of JSON Schema's usual keywords. If it is a JSON Schema, add --type json");
   }
 
   private static SchemaReference reference(String text, Supplier<RegistryClient> registry) {

@@ -16,13 +16,14 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prints some fields of each record. A pipe gets their bytes, and a terminal gets no control
- * character.
+ * Prints each record through a template. A pipe gets the fields' bytes, and a terminal gets no
+ * control character.
  */
 final class TextRecordPrinter implements RecordPrinter {
 
@@ -32,49 +33,106 @@ final class TextRecordPrinter implements RecordPrinter {
   private final OutputStream out;
   private final boolean displayed;
   private final RecordOptions options;
-  private final List<Column> columns;
-  private final byte[] separator;
-  private final byte[] delimiter;
+  private final RecordTemplate template;
+  private final boolean decodesKey;
+  private final boolean decodesValue;
+  private long count;
 
   TextRecordPrinter(
-      OutputStream out, boolean displayed, RecordOptions options, List<Column> chosen) {
+      OutputStream out, boolean displayed, RecordOptions options, RecordTemplate template) {
     this.out = out;
     this.displayed = displayed;
     this.options = options;
-    columns =
-        !chosen.isEmpty()
-            ? chosen
-            : options.separator == null ? List.of(Column.VALUE) : List.of(Column.KEY, Column.VALUE);
-    separator = Objects.requireNonNullElse(options.separatorBytes(), new byte[] {'\t'});
-    delimiter = options.delimiterBytes();
+    this.template = template;
+    decodesKey = template.decodes(Column.KEY);
+    decodesValue = template.decodes(Column.VALUE);
   }
 
   @Override
   public boolean prints(Column column) {
-    return columns.contains(column);
+    return column == Column.KEY ? decodesKey : decodesValue;
   }
 
   @Override
   public void print(String topic, FilterCandidate candidate, RecordDecoder decoder)
       throws IOException {
-    Record record = candidate.record();
-    for (int i = 0; i < columns.size(); i++) {
-      if (i > 0) {
-        out.write(separator);
-      }
-      switch (columns.get(i)) {
-        case TOPIC -> text(topic);
-        case PARTITION -> text(Integer.toString(candidate.partition()));
-        case OFFSET -> text(Long.toString(record.offset()));
-        case TIMESTAMP ->
-            text(
-                record.timestamp() < 0 ? "-" : Instant.ofEpochMilli(record.timestamp()).toString());
-        case HEADERS -> headers(record.headers());
-        case KEY -> field(candidate.key(), options.keyFormat);
-        case VALUE -> field(candidate.value(), options.valueFormat);
+    count++;
+    for (RecordTemplate.Part part : template.parts()) {
+      if (part instanceof RecordTemplate.Literal literal) {
+        out.write(literal.bytes());
+      } else if (part instanceof RecordTemplate.Placeholder field) {
+        placeholder(field, topic, candidate);
+      } else if (part instanceof RecordTemplate.EachHeader each) {
+        for (RecordHeader header : candidate.record().headers()) {
+          header(each.template(), header);
+        }
       }
     }
-    out.write(delimiter);
+  }
+
+  private void placeholder(
+      RecordTemplate.Placeholder field, String topic, FilterCandidate candidate)
+      throws IOException {
+    Record record = candidate.record();
+    boolean plain = field.form().isEmpty();
+    switch (field.letter()) {
+      case 't' -> text(topic);
+      case 'p' -> number(candidate.partition());
+      case 'o' -> number(record.offset());
+      case 'i' -> number(count);
+      case 'H' -> number(record.headerCount());
+      case 'h' -> headers(record.headers());
+      case 'd' ->
+          text(
+              plain
+                  ? Long.toString(record.timestamp())
+                  : record.timestamp() < 0
+                      ? "-"
+                      : Instant.ofEpochMilli(record.timestamp()).toString());
+      default -> {
+        if (plain && field.letter() == 'k') {
+          field(candidate.key(), options.keyFormat);
+        } else if (plain && field.letter() == 'v') {
+          field(candidate.value(), options.valueFormat);
+        } else {
+          stored(field, candidate.key().bytes(), candidate.value().bytes());
+        }
+      }
+    }
+  }
+
+  private void header(RecordTemplate each, RecordHeader header) throws IOException {
+    ByteBuf name = Unpooled.copiedBuffer(header.key(), UTF_8);
+    ByteBuf value = header.value() == null ? null : Unpooled.wrappedBuffer(header.value());
+    for (RecordTemplate.Part part : each.parts()) {
+      if (part instanceof RecordTemplate.Literal literal) {
+        out.write(literal.bytes());
+      } else if (part instanceof RecordTemplate.Placeholder field) {
+        stored(field, name, value);
+      }
+    }
+  }
+
+  /** Prints the stored bytes of a key or a value, or their number. */
+  private void stored(
+      RecordTemplate.Placeholder field, @Nullable ByteBuf key, @Nullable ByteBuf value)
+      throws IOException {
+    ByteBuf bytes = Character.toLowerCase(field.letter()) == 'k' ? key : value;
+    if (Character.isUpperCase(field.letter())) {
+      number(bytes == null ? -1 : bytes.readableBytes());
+    } else if (bytes == null) {
+      text(Objects.requireNonNullElse(options.nullMarker, "null"));
+    } else if (field.form().equals("hex")) {
+      hex(bytes);
+    } else if (field.form().equals("base64")) {
+      out.write(Base64.getEncoder().encode(ByteBufUtil.getBytes(bytes)));
+    } else {
+      bytes(bytes);
+    }
+  }
+
+  private void number(long number) throws IOException {
+    text(Long.toString(number));
   }
 
   private void headers(List<RecordHeader> headers) throws IOException {

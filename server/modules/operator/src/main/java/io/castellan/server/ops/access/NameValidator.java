@@ -24,4 +24,16 @@ public final class NameValidator {
     }
     return name;
   }
+
+  /** Refuses a new name that still has the marks of a script, a template or a web page. */
+  static void checkMeant(String name) {
+    if (name.matches("(?s).*(\\$\\{|\\{\\{).*|\\$[A-Z_]+")) {
+      throw OperationException.badRequest(name + " has a variable, which is not expanded.");
+    } else if (name.matches("(?s)[\"'\\[\u201c\u2018].*|.*[\u201d\u2019]")) {
+      throw OperationException.badRequest(name + " has quotes or brackets. Leave them out.");
+    } else if (name.matches("(?s).*[\u00a0\u200b\u2060\ufeff].*")) {
+      throw OperationException.badRequest(
+          "'" + name + "' has a no-break space or an invisible character. Type it again.");
+    }
+  }
 }

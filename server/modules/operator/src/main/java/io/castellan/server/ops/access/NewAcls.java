@@ -27,27 +27,32 @@ public record NewAcls(
   public static final String CLUSTER_NAME = "kafka-cluster";
 
   public NewAcls {
-    principal = NameValidator.checked("principal", principal.strip());
-    if (!principal.matches("[^:\\s]+:\\S.*")) {
-      throw OperationException.badRequest("A principal has a type and a name, such as User:alice.");
-    }
+    // The names keep their backslashes, so that a request can be shown and sent again.
+    principal = principal.strip();
+    AclNames.principal(principal);
     if (operations.isEmpty()) {
       throw OperationException.badRequest("Select at least one operation.");
     }
     operations = operations.stream().distinct().toList();
-    host = NameValidator.checked("host", Objects.requireNonNullElse(host, "*").strip());
+    host = AclNames.host(Objects.requireNonNullElse(host, "*"));
     String defaultName = resourceType == ResourceType.CLUSTER ? CLUSTER_NAME : "";
-    resourceName =
-        NameValidator.checked(
-            "resource name", Objects.requireNonNullElse(resourceName, defaultName).strip());
+    resourceName = Objects.requireNonNullElse(resourceName, defaultName).strip();
     if (resourceType == ResourceType.CLUSTER && !resourceName.equals(CLUSTER_NAME)) {
       throw OperationException.badRequest(
           "The cluster resource is always named " + CLUSTER_NAME + ". Leave the name empty.");
     }
-    if (patternType == PatternType.PREFIXED && resourceName.endsWith("*")) {
+    if (patternType == PatternType.PREFIXED && resourceName.matches("(.*[^\\\\])?\\*")) {
       throw OperationException.badRequest(
           "A * in a prefix is not a wildcard. Remove it, or use the literal name * for all"
               + " resources.");
+    }
+    AclNames.resource(resourceType, resourceName);
+    for (Operation operation : operations) {
+      if (!AclRules.applies(operation, resourceType)) {
+        throw OperationException.badRequest(
+            "Brokers never check %s on a resource of the type %s, so that ACL would have no effect."
+                .formatted(operation, resourceType));
+      }
     }
   }
 
@@ -56,13 +61,13 @@ public record NewAcls(
         .map(
             operation ->
                 new AclBinding(
-                    principal,
+                    AclNames.principal(principal),
                     Objects.requireNonNull(host),
                     Objects.requireNonNullElse(permission, Permission.ALLOW),
                     operation,
                     resourceType,
                     Objects.requireNonNullElse(patternType, PatternType.LITERAL),
-                    Objects.requireNonNull(resourceName)))
+                    AclNames.resource(resourceType, Objects.requireNonNull(resourceName))))
         .toList();
   }
 

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Lists and changes SCRAM credentials (KIP-554). A change returns when the brokers list it. */
 public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
@@ -23,12 +24,35 @@ public record UserOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
         .toList();
   }
 
+  /** Returns why nobody would mean this name for a new user, or null. Brokers take any name. */
+  public static @Nullable String objection(String name) {
+    if (name.startsWith("User:")) {
+      return "Give the name without User:, which only an ACL's principal has.";
+    } else if (name.matches(".*[,;].*") && !AclNames.isSubject(name)) {
+      return "'" + name + "' looks like a list. Create each user by itself.";
+    } else if (name.equals("*")) {
+      return "* is no wildcard here, and in an ACL it would stand for every user.";
+    }
+    try {
+      NameValidator.checkMeant(name);
+      return null;
+    } catch (OperationException e) {
+      return e.getMessage();
+    }
+  }
+
   /**
    * Sets one user's password for some mechanisms.
    *
    * @param present the user's credentials, as far as the caller wants to wait for their replacement
    */
   public void setPasswords(List<NewPassword> passwords, List<ScramUser> present) {
+    for (String name : passwords.stream().map(NewPassword::name).distinct().toList()) {
+      String objection = objection(name);
+      if (objection != null && list(kafka).stream().noneMatch(user -> user.name().equals(name))) {
+        throw OperationException.badRequest(objection);
+      }
+    }
     changeEach(
         passwords,
         NewPassword::mechanism,

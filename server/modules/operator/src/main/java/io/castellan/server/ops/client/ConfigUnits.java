@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConfigUnits {
   private static final Pattern SIZE_KEY =
-      Pattern.compile("(.*\\.)?(bytes(\\..*)?|buffer\\.size|receive\\.size|throttled\\.rate)");
+      Pattern.compile(
+          "(.*\\.)?(bytes(\\..*)?|buffer\\.size|receive\\.size|throttled\\.rate|\\w+_byte_rate)");
   private static final Pattern RATE_KEY = Pattern.compile(".*\\.(per\\.second|rate)");
   private static final Pattern TERM =
       Pattern.compile("\\G(\\d{1,19}(?:\\.\\d{1,9})?) *([a-zA-Z]+) *");

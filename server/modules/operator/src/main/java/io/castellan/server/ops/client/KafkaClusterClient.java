@@ -100,10 +100,21 @@ public final class KafkaClusterClient implements AutoCloseable {
     return apiVersions().apiKeys().stream().anyMatch(range -> range.apiKey() == api.id());
   }
 
+  /** Throws unless the brokers have an API that came with a release of Kafka, and a task needs. */
+  public void require(ApiKey api, String release, String task) {
+    if (!supports(api)) {
+      throw OperationException.unsupported(
+          task + " needs Kafka " + release + " or later, which these brokers do not provide.");
+    }
+  }
+
   /** Returns the APIs and features of any one broker. */
   public ApiVersions.Response apiVersions() {
-    return sendToAnyBroker(
-        BlockingKafkaClient.apiVersions(softwareName).versions(0, ALL_FEATURES_VERSION));
+    return sendToAnyBroker(apiVersionsCall());
+  }
+
+  public KafkaCall<?, ApiVersions.Response> apiVersionsCall() {
+    return BlockingKafkaClient.apiVersions(softwareName).versions(0, ALL_FEATURES_VERSION);
   }
 
   /** Sends a request that any broker can serve, trying one broker after another. */

@@ -4,9 +4,7 @@ import static io.castellan.server.kafkaclient.ClusterClient.ADMIN_TIMEOUT_MS;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.failure.OperationException;
-import io.castellan.server.failure.OperationException.Kind;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.MetadataCalls;
 import io.castellan.server.kafkaclient.RequestBatches;
@@ -14,22 +12,17 @@ import io.castellan.server.kafkaclient.admin.AclBinding;
 import io.castellan.server.kafkaclient.admin.AclCalls;
 import io.castellan.server.kafkaclient.admin.AdminError;
 import io.castellan.server.kafkaclient.admin.ChangeBarrier;
-import io.castellan.server.kafkaclient.admin.ConfigEdit;
-import io.castellan.server.kafkaclient.admin.PartitionCalls;
-import io.castellan.server.kafkaclient.admin.ScramCalls.ScramUser;
+import io.castellan.server.kafkaclient.admin.ConfigCalls;
 import io.castellan.server.kafkaclient.admin.TopicAdminCalls;
 import io.castellan.server.kafkaclient.admin.TopicDraft;
-import io.castellan.server.ops.LocalServerStatusProvider;
 import io.castellan.server.ops.access.AclOperations;
 import io.castellan.server.ops.access.NewPassword;
 import io.castellan.server.ops.access.UserOperations;
 import io.castellan.server.ops.client.KafkaClusterClient;
-import io.castellan.server.ops.topics.ListedTopic;
 import io.castellan.server.ops.topics.TopicAlteration;
-import io.castellan.server.ops.topics.TopicGuard;
 import io.castellan.server.ops.topics.TopicOperations;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,33 +30,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Applies what is wanted in passes. Each pass compares first, so it does not matter whether a
- * request of the last one that got no response was executed. An item stays pending until it is
- * applied or refused.
+ * Applies what is wanted in passes. Each pass makes a {@link ProvisionPlan} and executes it, so it
+ * does not matter whether a request of the last one that got no response was executed. An item
+ * stays pending until it is applied or refused.
  */
 public final class Provisioner {
-  /** KRaft refuses a request that makes more than 10,000 records. */
-  private static final int RECORDS_PER_REQUEST = 1_000;
-
-  /** A guess at the broker's {@code num.partitions}, to size the requests. */
-  private static final int DEFAULT_PARTITIONS = 50;
-
-  /** The failures of an operation that may succeed after a restart or a concurrent change. */
-  private static final Set<Kind> TRANSIENT =
-      Set.of(
-          Kind.NOT_FOUND,
-          Kind.CONFLICT,
-          Kind.BAD_RESPONSE,
-          Kind.RESPONSE_TOO_LARGE,
-          Kind.UNAVAILABLE);
-
   /** What the cluster should have. Each user has a password for each of its mechanisms. */
   public record Wanted(
       List<TopicDraft> topics, Map<String, List<NewPassword>> users, List<AclBinding> acls) {}
 
-  /** What has become of an item. */
+  /** What has become of an item, or in a preview what would. */
   public enum Status {
     CREATED,
     ALTERED,
@@ -81,6 +60,7 @@ public final class Provisioner {
   private final Map<String, List<NewPassword>> users;
   private final Set<AclBinding> acls;
   private final List<String> obstacles = new ArrayList<>();
+  private final Set<String> doubts = new HashSet<>();
 
   public Provisioner(
       KafkaClusterClient kafka, Wanted wanted, Consumer<Result> results, Consumer<String> notices) {
@@ -94,42 +74,65 @@ public final class Provisioner {
 
   /** Makes a pass, and returns why items are still pending. */
   public List<String> apply() {
-    obstacles.clear();
-    var barrier = new ChangeBarrier(kafka.cluster(), ADMIN_TIMEOUT_MS, notices);
-    try {
-      // ACLs first, because a topic without any may be open to all. Users last, because one may be
-      // this client's own.
-      applyAcls(barrier);
-      applyTopics(barrier);
-      applyUsers(barrier);
-    } catch (OperationException e) {
-      obstacles.add(String.valueOf(e.getMessage()));
-    }
-    return List.copyOf(obstacles);
+    return pass(
+        plan -> {
+          var barrier = new ChangeBarrier(kafka.cluster(), ADMIN_TIMEOUT_MS, notices);
+          createAcls(plan, barrier);
+          // The file may give this client the permission that it needs for the rest.
+          ProvisionPlan rest = plan.lacksPermission && !plan.newAcls.isEmpty() ? plan() : plan;
+          settle(rest);
+          rest.alterations.forEach(each -> alter(each, barrier));
+          rest.topicBatches().forEach(batch -> create(batch, barrier));
+          rest.users.forEach(user -> setPasswords(user, barrier));
+        });
+  }
+
+  /**
+   * Like {@link #apply}, but only reports what that would do. The brokers validate the new topics
+   * and configs. A user who would only get its password again counts as unchanged.
+   */
+  public List<String> preview() {
+    return pass(
+        plan -> {
+          plan.newAcls.forEach(acl -> finishAcl(acl, Status.CREATED, ""));
+          settle(plan);
+          plan.alterations.forEach(this::preview);
+          plan.topicBatches().forEach(this::preview);
+          plan.users.forEach(this::preview);
+        });
   }
 
   public int pending() {
     return topics.size() + users.size() + acls.size();
   }
 
-  private void applyAcls(ChangeBarrier barrier) {
-    if (acls.isEmpty()) {
-      return;
+  private List<String> pass(Consumer<ProvisionPlan> use) {
+    obstacles.clear();
+    try {
+      use.accept(plan());
+    } catch (OperationException e) {
+      obstacles.add(String.valueOf(e.getMessage()));
     }
-    // A rolling restart may be about to add the authorizer.
-    AclOperations.list(kafka, null, null, unknownKind -> {})
-        .orElseThrow(
-            () ->
-                OperationException.conflict(
-                    "The cluster has no authorizer for the ACLs. See authorizer.class.name."))
-        .stream()
-        .filter(acls::contains)
-        .forEach(acl -> finishAcl(acl, Status.UNCHANGED, ""));
-    List<AclBinding> denialsFirst =
-        acls.stream()
-            .sorted(Comparator.comparing(acl -> acl.permission() != AclBinding.Permission.DENY))
-            .toList();
-    for (List<AclBinding> batch : RequestBatches.of(denialsFirst, RECORDS_PER_REQUEST)) {
+    return List.copyOf(obstacles);
+  }
+
+  private ProvisionPlan plan() {
+    var plan = new ProvisionPlan(kafka, acls, topics, users);
+    plan.presentAcls.forEach(acl -> finishAcl(acl, Status.UNCHANGED, ""));
+    return plan;
+  }
+
+  /** Reports what needs no request. */
+  private void settle(ProvisionPlan plan) {
+    Stream.ofNullable(plan.obstacle).forEach(obstacles::add);
+    plan.doubts().stream().filter(doubts::add).forEach(notices);
+    plan.refusedTopics.forEach((name, reason) -> finishTopic(name, Status.REFUSED, reason));
+    plan.refusedUsers.forEach((name, reason) -> finishUser(name, Status.REFUSED, reason));
+  }
+
+  private void createAcls(ProvisionPlan plan, ChangeBarrier barrier) {
+    for (List<AclBinding> batch :
+        RequestBatches.of(plan.newAcls, ProvisionPlan.RECORDS_PER_REQUEST)) {
       var errors =
           kafka.sendToAnyBroker(AclCalls.create(batch.stream().map(AclBinding::encode).toList()));
       List<AclBinding> created = new ArrayList<>();
@@ -148,120 +151,131 @@ public final class Provisioner {
     }
   }
 
-  private void applyTopics(ChangeBarrier barrier) {
-    List<TopicDraft> missing = new ArrayList<>();
-    for (Metadata.Response.Topic found : kafka.metadata(List.copyOf(topics.keySet())).topics()) {
-      TopicDraft wanted = requireNonNull(topics.get(found.name()));
-      if (found.errorCode() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code()) {
-        missing.add(wanted);
-      } else {
-        attempt(
-            () -> alter(found, wanted, barrier),
-            reason -> finishTopic(wanted.name(), Status.REFUSED, reason));
-      }
-    }
-    int largest =
-        missing.stream()
-            .mapToInt(
-                topic ->
-                    topic.config().size()
-                        + (topic.partitions() == TopicDraft.DEFAULT
-                            ? DEFAULT_PARTITIONS
-                            : topic.partitions()))
-            .max()
-            .orElse(1);
-    RequestBatches.of(missing, Math.max(1, RECORDS_PER_REQUEST / largest))
-        .forEach(batch -> create(batch, barrier));
-  }
-
   private void create(List<TopicDraft> batch, ChangeBarrier barrier) {
-    List<String> created = new ArrayList<>();
-    kafka
-        .cluster()
-        .sendToController(TopicAdminCalls.create(batch, ADMIN_TIMEOUT_MS))
-        .forEach(
-            (name, error) -> {
-              if (!error.failed()) {
-                created.add(name);
-              } else if (isTransient(error)) {
-                obstacles.add(error.describe("create topic " + name));
-              } else {
-                finishTopic(name, Status.REFUSED, error.describe("create it"));
-              }
-            });
+    List<String> created = send(batch, false);
     barrier.await(
         MetadataCalls.topics(created, false),
         shown -> shown.topics().stream().noneMatch(topic -> topic.partitions().isEmpty()));
     created.forEach(name -> finishTopic(name, Status.CREATED, ""));
   }
 
-  private void alter(Metadata.Response.Topic found, TopicDraft wanted, ChangeBarrier barrier) {
-    ClusterException.check(found.errorCode(), null, "describe topic " + wanted.name());
-    ListedTopic topic = ListedTopic.of(found, LocalServerStatusProvider.NONE);
-    if (wanted.replicas() != TopicDraft.DEFAULT
-        && wanted.replicas() != topic.replicationFactor()
-        && !isMovingTo(wanted)) {
-      throw OperationException.badRequest(
-          "Its replicationFactor is %s, not %s, and only a reassignment can change that."
-              .formatted(topic.replicationFactor(), wanted.replicas()));
+  private void preview(List<TopicDraft> batch) {
+    for (String name : send(batch, true)) {
+      TopicDraft topic = requireNonNull(topics.get(name));
+      List<String> settings = new ArrayList<>();
+      if (topic.partitions() != TopicDraft.DEFAULT) {
+        settings.add("partitions=" + topic.partitions());
+      }
+      if (topic.replicas() != TopicDraft.DEFAULT) {
+        settings.add("replicationFactor=" + topic.replicas());
+      }
+      topic.config().forEach((key, value) -> settings.add(key + "=" + value));
+      finishTopic(
+          name,
+          Status.CREATED,
+          settings.isEmpty() ? "" : "It would have " + String.join(", ", settings) + ".");
     }
-    TopicAlteration plan =
-        TopicAlteration.plan(
-            kafka,
-            TopicGuard.REMOTE,
-            topic,
-            wanted.partitions() == TopicDraft.DEFAULT ? null : wanted.partitions(),
-            wanted.config().entrySet().stream()
-                .map(entry -> new ConfigEdit(entry.getKey(), entry.getValue()))
-                .toList());
-    plan.apply(new TopicOperations(kafka, barrier));
+  }
+
+  /** Returns the topics that the controller accepts. */
+  private List<String> send(List<TopicDraft> batch, boolean validateOnly) {
+    List<String> accepted = new ArrayList<>();
+    kafka
+        .cluster()
+        .sendToController(TopicAdminCalls.create(batch, ADMIN_TIMEOUT_MS, validateOnly))
+        .forEach(
+            (name, error) -> {
+              if (!error.failed()) {
+                accepted.add(name);
+              } else if (isTransient(error)) {
+                obstacles.add(error.describe("create topic " + name));
+              } else {
+                finishTopic(name, Status.REFUSED, error.describe("create it"));
+              }
+            });
+    return accepted;
+  }
+
+  private void alter(TopicAlteration change, ChangeBarrier barrier) {
+    attempt(
+        () -> {
+          change.apply(new TopicOperations(kafka, barrier));
+          finishAlteration(change, "%s was %s, and is %s.", List.of());
+        },
+        reason -> finishTopic(change.topic(), Status.REFUSED, reason));
+  }
+
+  private void preview(TopicAlteration change) {
+    attempt(
+        () -> {
+          if (!change.edits().isEmpty()) {
+            validate(change);
+          }
+          finishAlteration(change, "%s is %s, and would be %s.", change.risks());
+        },
+        reason -> finishTopic(change.topic(), Status.REFUSED, reason));
+  }
+
+  private void validate(TopicAlteration change) {
+    try {
+      AdminError.first(
+              kafka.sendToAnyBroker(
+                  ConfigCalls.alterTopics(Map.of(change.topic(), change.edits()), true)))
+          .check("change its config");
+    } catch (ClusterException e) {
+      if (e.error() != ErrorCode.UNSUPPORTED_VERSION) { // Before Kafka 2.3
+        throw e;
+      }
+    }
+  }
+
+  private void finishAlteration(TopicAlteration change, String sentence, List<String> risks) {
     finishTopic(
-        topic.name(),
-        plan.steps().isEmpty() ? Status.UNCHANGED : Status.ALTERED,
-        plan.steps().stream()
-            .map(step -> "%s was %s, and is %s.".formatted(step.setting(), step.from(), step.to()))
+        change.topic(),
+        change.steps().isEmpty() ? Status.UNCHANGED : Status.ALTERED,
+        Stream.concat(
+                change.steps().stream()
+                    .map(step -> sentence.formatted(step.setting(), step.from(), step.to())),
+                risks.stream().distinct())
             .collect(Collectors.joining(" ")));
   }
 
-  /** A partition has both its old and its new replicas while it moves. */
-  private boolean isMovingTo(TopicDraft wanted) {
-    return kafka
-        .cluster()
-        .sendToController(PartitionCalls.reassignments(ADMIN_TIMEOUT_MS))
-        .value()
-        .stream()
-        .anyMatch(
-            move ->
-                move.partition().topic().equals(wanted.name())
-                    && move.to().size() == wanted.replicas());
+  private void setPasswords(ProvisionPlan.UserChange user, ChangeBarrier barrier) {
+    attempt(
+        () -> {
+          new UserOperations(kafka, barrier).setPasswords(user.passwords(), user.present());
+          boolean existed = !user.present().isEmpty();
+          finishUser(
+              user.name(),
+              existed ? Status.ALTERED : Status.CREATED,
+              existed ? "The password was set." : "");
+        },
+        reason -> finishUser(user.name(), Status.REFUSED, reason));
   }
 
-  /** Brokers do not tell whether a password is the stored one, so each is set. */
-  private void applyUsers(ChangeBarrier barrier) {
-    if (users.isEmpty()) {
-      return;
+  private void preview(ProvisionPlan.UserChange user) {
+    if (user.present().isEmpty()) {
+      finishUser(user.name(), Status.CREATED, "");
+    } else if (user.differences().isEmpty()) {
+      finishUser(
+          user.name(),
+          Status.UNCHANGED,
+          "Its password would be set again, because brokers do not tell whether it differs.");
+    } else {
+      finishUser(
+          user.name(),
+          Status.ALTERED,
+          "Its credential is missing or has other iterations for "
+              + String.join(" and ", user.differences())
+              + ".");
     }
-    List<ScramUser> present = UserOperations.list(kafka);
-    new LinkedHashMap<>(users)
-        .forEach(
-            (name, passwords) ->
-                attempt(
-                    () -> {
-                      new UserOperations(kafka, barrier).setPasswords(passwords, present);
-                      boolean existed = present.stream().anyMatch(user -> user.name().equals(name));
-                      finishUser(
-                          name,
-                          existed ? Status.ALTERED : Status.CREATED,
-                          existed ? "The password was set." : "");
-                    },
-                    reason -> finishUser(name, Status.REFUSED, reason)));
   }
 
   private void attempt(Runnable change, Consumer<String> refuse) {
     try {
       change.run();
     } catch (OperationException e) {
-      if (TRANSIENT.contains(e.kind())) {
+      if (ProvisionPlan.TRANSIENT.contains(e.kind())) {
         throw e; // Each further item could cost a timeout.
       } else if (e instanceof ClusterException refusal
           && refusal.error() == ErrorCode.INVALID_REPLICATION_FACTOR) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** A whole key to find, written as the console shows it. */
 public final class ExactKey {
   /** The odds against a sample agreeing with a partitioner by chance that count as proof. */
-  private static final double MIN_ODDS = 100;
+  static final double MIN_ODDS = 100;
 
   /** The defaults of the Java producer and KafkaJS, and of librdkafka. */
   private static final List<ToIntBiFunction<byte[], Integer>> PARTITIONERS =
@@ -101,7 +101,7 @@ public final class ExactKey {
         : FieldEncoding.TEXT;
   }
 
-  private static int crc32Partition(byte[] key, int partitionCount) {
+  static int crc32Partition(byte[] key, int partitionCount) {
     CRC32 crc = new CRC32();
     crc.update(key);
     return (int) (crc.getValue() % partitionCount);

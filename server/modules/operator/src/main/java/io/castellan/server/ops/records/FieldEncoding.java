@@ -1,6 +1,8 @@
 package io.castellan.server.ops.records;
 
 import io.castellan.server.failure.OperationException;
+import java.io.ByteArrayOutputStream;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
@@ -56,12 +58,15 @@ public enum FieldEncoding {
     try {
       return switch (this) {
         case TEXT -> text.getBytes(StandardCharsets.UTF_8);
-        case HEX -> HexFormat.of().parseHex(text.replaceAll("\\s", "").replaceFirst("^0[xX]", ""));
+        case HEX -> hex(word);
         case SCHEMA -> null;
         case INT32 -> ByteBuffer.allocate(Integer.BYTES).putInt(Integer.parseInt(word)).array();
         case INT64 -> ByteBuffer.allocate(Long.BYTES).putLong(Long.parseLong(word)).array();
         case DOUBLE ->
-            ByteBuffer.allocate(Double.BYTES).putDouble(Double.parseDouble(word)).array();
+            // Java would also take 5d and 0x1p3, and 1e999 for infinity.
+            word.matches("NaN|[+-]?Infinity") || Double.isFinite(new BigDecimal(word).doubleValue())
+                ? ByteBuffer.allocate(Double.BYTES).putDouble(Double.parseDouble(word)).array()
+                : null;
         case UUID ->
             word.matches("\\w{8}(-\\w{4}){3}-\\w{12}")
                 ? HexFormat.of().parseHex(word.replace("-", ""))
@@ -70,5 +75,14 @@ public enum FieldEncoding {
     } catch (IllegalArgumentException e) {
       return null;
     }
+  }
+
+  /** Each group must have whole bytes, or "1 2 3 4" would become two. */
+  private static byte[] hex(String text) {
+    var bytes = new ByteArrayOutputStream();
+    for (String group : text.replaceFirst("^0[xX]", "").split("\\s+", -1)) {
+      bytes.writeBytes(HexFormat.of().parseHex(group));
+    }
+    return bytes.toByteArray();
   }
 }

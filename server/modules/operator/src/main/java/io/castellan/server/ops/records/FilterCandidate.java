@@ -1,6 +1,10 @@
 package io.castellan.server.ops.records;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.kafka.protocol.record.Record;
+import io.castellan.server.ops.schemas.SchemaLabels;
+import io.castellan.server.schemas.SchemaType;
+import io.castellan.server.schemas.UnionStyle;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
@@ -10,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class FilterCandidate {
   private final int partition;
   private final Record record;
+  private final RecordDecoder decoder;
   private final Field key;
   private final Field value;
 
@@ -58,8 +63,25 @@ public final class FilterCandidate {
   public FilterCandidate(int partition, Record record, RecordDecoder decoder) {
     this.partition = partition;
     this.record = record;
+    this.decoder = decoder;
     key = new Field(record.key(), () -> decoder.key(StoredFields.of(record)));
     value = new Field(record.value(), () -> decoder.value(StoredFields.of(record)));
+  }
+
+  /**
+   * Returns a decoded Avro field as conditions see it, or null for any other. Whether the text
+   * names a union's branch depends on the value, and a condition must not.
+   */
+  @Nullable JsonNode avro(Field field) {
+    Decoded decoded = field.result();
+    if (field.bytes == null
+        || decoded == null
+        || !SchemaLabels.of(SchemaType.AVRO).equals(decoded.format())) {
+      return null;
+    }
+    StoredFields stored = StoredFields.of(record);
+    return decoder.avro(
+        field.bytes, field.equals(key) ? stored.keyId() : stored.valueId(), UnionStyle.BOTH);
   }
 
   public int partition() {

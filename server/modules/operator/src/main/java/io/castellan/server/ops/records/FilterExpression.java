@@ -182,8 +182,8 @@ final class FilterExpression {
 
   private static @Nullable Object variable(String name, FilterCandidate record) {
     return switch (name) {
-      case "key" -> toCel(record.key());
-      case "value" -> toCel(record.value());
+      case "key" -> toCel(record, record.key());
+      case "value" -> toCel(record, record.value());
       case "headers" -> headers(record);
       case "partition" -> (long) record.partition();
       case "offset" -> record.record().offset();
@@ -205,11 +205,15 @@ final class FilterExpression {
   }
 
   /** Text is JSON only if it is an object or an array, so that the key {@code 42} is a string. */
-  private static Object toCel(FilterCandidate.Field field) {
+  private static Object toCel(FilterCandidate record, FilterCandidate.Field field) {
     ByteBuf bytes = field.bytes();
     String text = field.text();
     if (bytes == null || text == null) {
       return NullValue.NULL_VALUE;
+    }
+    JsonNode avro = record.avro(field);
+    if (avro != null) {
+      return toCel(avro);
     }
     try {
       return field.decoded() != null || Substring.startsLikeJson(bytes)
@@ -230,7 +234,8 @@ final class FilterExpression {
     } else if (json.isIntegralNumber() && json.canConvertToLong()) {
       return json.longValue();
     } else if (json.isNumber()) {
-      return json.doubleValue();
+      // A float equals the digits that are printed for it.
+      return json.isFloat() ? Double.parseDouble(json.asText()) : json.doubleValue();
     } else if (json.isBoolean()) {
       return json.booleanValue();
     }

@@ -12,11 +12,12 @@ import io.castellan.server.kafkaclient.admin.OffsetCalls;
 import io.castellan.server.lane.Clock;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a reader's positions as the committed offsets of a group, without joining it. The
- * coordinator accepts such commits only while the group has no members, so they cannot disturb a
- * running application.
+ * Keeps a reader's positions as the committed offsets of a group. The coordinator accepts the
+ * commits of a reader that has not joined only while the group has no members, so they cannot
+ * disturb a running application.
  */
 public final class GroupBookmark {
   private static final long INTERVAL_MS = 500;
@@ -25,19 +26,27 @@ public final class GroupBookmark {
   private final ClusterAdmin admin;
   private final String group;
   private final Map<PartitionId, OffsetCalls.GroupOffset> stored = new HashMap<>();
-  private long savedMs;
+  private final GroupSession.@Nullable Generation member;
 
-  public GroupBookmark(TopicTracker tracker, String group) {
+  private long savedMs;
+  private boolean resumed;
+  private boolean refused;
+
+  /** Takes the generation in which the reader is a member, or null if it is none. */
+  public GroupBookmark(
+      TopicTracker tracker, String group, GroupSession.@Nullable Generation member) {
+    this.member = member;
     this.tracker = tracker;
     this.admin = new ClusterAdmin(tracker.cluster(), 0);
     this.group = group;
   }
 
   /**
-   * Returns the committed offsets, or else the given ones. It commits them, to fail before anything
-   * is read if it may not.
+   * Returns the committed offsets, or else the given ones.
+   *
+   * @param commits whether to commit them, which also fails before anything is read if it may not
    */
-  public Map<PartitionId, Long> resume(Map<PartitionId, Long> defaults)
+  public Map<PartitionId, Long> resume(Map<PartitionId, Long> defaults, boolean commits)
       throws InterruptedException {
     stored.putAll(
         tracker.retrying(
@@ -68,10 +77,24 @@ public final class GroupBookmark {
                         + ". Move it with castellan group seek.");
               }
             });
-    commit(offsets);
+    resumed = defaults.keySet().stream().anyMatch(stored::containsKey);
+    if (commits) {
+      commit(offsets);
+    }
     Map<PartitionId, Long> starts = new HashMap<>();
     offsets.forEach((id, at) -> starts.put(id, at.offset()));
+    stored.putAll(offsets);
     return starts;
+  }
+
+  /** Returns whether a committed offset has taken the place of a given one. */
+  public boolean hasResumed() {
+    return resumed;
+  }
+
+  /** Returns whether the member had lost its partitions before it could commit. */
+  public boolean wasRefused() {
+    return refused;
   }
 
   public boolean isDue() {
@@ -94,25 +117,42 @@ public final class GroupBookmark {
   private void commit(Map<PartitionId, OffsetCalls.GroupOffset> offsets)
       throws InterruptedException {
     savedMs = Clock.SYSTEM.monotonicMs();
-    if (offsets.isEmpty()) {
+    if (offsets.isEmpty() || refused) {
       return;
     }
+    var call =
+        member == null
+            ? OffsetCalls.commit(group, offsets)
+            : OffsetCalls.commit(group, member.id, member.memberId, offsets);
     stored.putAll(
         tracker.retrying(
             () -> {
               AdminError error =
-                  AdminError.first(
-                      admin.askCoordinator(
-                          group, OffsetCalls.commit(group, offsets), AdminError::first));
+                  AdminError.first(admin.askCoordinator(group, call, AdminError::first));
               if (error.is(
                   ErrorCode.UNKNOWN_MEMBER_ID,
                   ErrorCode.ILLEGAL_GENERATION,
                   ErrorCode.REBALANCE_IN_PROGRESS)) {
-                throw OperationException.conflict(
-                    "Group " + group + " has members. Stop them, or use another group.");
+                onRefusal();
+                return Map.of();
               }
               error.check("commit the offsets of group " + group);
               return offsets;
             }));
+  }
+
+  private void onRefusal() {
+    if (member == null) {
+      throw OperationException.conflict(
+          "Group "
+              + group
+              + " has members. Stop them, use another group, or add --join to share its partitions with them.");
+    }
+    refused = true;
+    member.end();
+    tracker.notice(
+        "Group "
+            + group
+            + " has rebalanced without this member, so the last records that it printed will be read again.");
   }
 }

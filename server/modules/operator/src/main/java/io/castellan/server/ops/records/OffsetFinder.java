@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the offsets for what a user has asked to read. None is beyond the ends that the partitions
@@ -32,19 +33,30 @@ public final class OffsetFinder {
 
   /** Returns where to start. Fails for an offset that no partition has reached. */
   public Map<PartitionId, Long> from(ReadBound bound) throws InterruptedException {
-    if (bound.kind() == ReadBound.Kind.OFFSET) {
-      long last =
-          Collections.max(tracker.offsets(ends.keySet(), TopicCalls.LATEST, false).values());
-      if (bound.value() > last) {
-        throw OperationException.notFound(
-            "Offset " + bound.value() + " is beyond the end, which is " + last + ".");
-      }
+    String problem = beyondEnd(bound);
+    if (problem != null) {
+      throw OperationException.notFound(problem);
     }
     return find(bound);
   }
 
+  /** Describes an offset that no partition has reached, or fails if it seems to be a time. */
+  private @Nullable String beyondEnd(ReadBound bound) throws InterruptedException {
+    if (bound.kind() != ReadBound.Kind.OFFSET) {
+      return null;
+    }
+    long last = Collections.max(tracker.offsets(ends.keySet(), TopicCalls.LATEST, false).values());
+    return bound.requireOffset(last).value() > last
+        ? "Offset " + bound.value() + " is beyond the end, which is " + last + "."
+        : null;
+  }
+
   /** Returns where to stop, and tells the user if an open transaction holds records back. */
   public Map<PartitionId, Long> until(ReadBound bound) throws InterruptedException {
+    String problem = beyondEnd(bound);
+    if (problem != null) {
+      tracker.notice(problem + " Reading stops at the end.");
+    }
     Map<PartitionId, Long> offsets = find(bound);
     if (readCommitted) {
       // In this order, so that a record that arrives between the two is not taken for a
@@ -61,7 +73,7 @@ public final class OffsetFinder {
                           + at(stable, id)
                           + " of "
                           + id
-                          + "."));
+                          + ". castellan transaction list shows whether it hangs."));
     }
     return offsets;
   }

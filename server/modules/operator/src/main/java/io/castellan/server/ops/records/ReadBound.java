@@ -3,7 +3,11 @@ package io.castellan.server.ops.records;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.server.failure.OperationException;
 import io.castellan.server.ops.OffsetTimestampParser;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -13,6 +17,9 @@ public record ReadBound(Kind kind, long value) {
   public static final ReadBound END = new ReadBound(Kind.END, 0);
 
   private static final Pattern AGE = Pattern.compile("-?(\\d{1,9})(ms|s|m|h|d)");
+
+  /** In seconds since 1970, the year 2001. Other tools take a plain number for a time. */
+  private static final long LIKELY_TIME = 1_000_000_000;
 
   /** What the value is. */
   public enum Kind {
@@ -57,6 +64,48 @@ public record ReadBound(Kind kind, long value) {
           option
               + " must be start, end, an offset, a time such as 2025-01-31T14:30:00Z or @1738333800000, or an age such as 15m.");
     }
+  }
+
+  /**
+   * Like {@link #parse(String, String, long)}, and reports a time that the user may not have meant.
+   *
+   * @param zone the user's
+   */
+  public static ReadBound parse(
+      String option, String text, long nowMs, ZoneId zone, Consumer<String> onNote) {
+    ReadBound bound = parse(option, text, nowMs);
+    if (bound.kind == Kind.TIME) {
+      ZoneOffset local = zone.getRules().getOffset(Instant.ofEpochMilli(bound.value));
+      if (local.getTotalSeconds() != 0 && text.matches("@?\\d{4}-\\d\\d-\\d\\d([T ][\\d:.]+)?")) {
+        onNote.accept(
+            "%s %s is in UTC. For local time, write %s."
+                .formatted(
+                    option,
+                    text,
+                    Instant.ofEpochMilli(bound.value)
+                        .atOffset(ZoneOffset.UTC)
+                        .withOffsetSameLocal(local)));
+      }
+      if (bound.value > nowMs) {
+        onNote.accept(option + " " + text + " is in the future.");
+      }
+    }
+    return bound;
+  }
+
+  /**
+   * Returns this place, unless it is an offset that is more likely a time.
+   *
+   * @param end the highest end offset of the partitions
+   */
+  public ReadBound requireOffset(long end) {
+    if (kind == Kind.OFFSET && value >= LIKELY_TIME && value > end) {
+      throw OperationException.badRequest(
+          "No partition has the offset "
+              + value
+              + ". For a time, put @ before the milliseconds since 1970.");
+    }
+    return this;
   }
 
   /**

@@ -10,6 +10,8 @@ import io.castellan.server.ops.topics.InternalTopics;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.ParsedSchema;
+import io.castellan.server.schemas.SchemaType;
+import io.castellan.server.schemas.UnionStyle;
 import io.castellan.server.schemas.parser.Schemaless;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import io.netty.buffer.ByteBuf;
@@ -111,6 +113,19 @@ public final class RecordDecoder {
     Framed framed = unframe(bytes, idHeader);
     ParsedSchema schema = framed == null ? null : lookUp(framed.id());
     return framed == null || schema == null ? null : schema.messageName(framed.payload());
+  }
+
+  /** Decodes a field again in another style. Returns null unless it is a valid Avro record. */
+  public @Nullable JsonNode avro(ByteBuf bytes, @Nullable ByteBuf idHeader, UnionStyle style) {
+    Framed framed = unframe(bytes, idHeader);
+    ParsedSchema schema = framed == null ? null : lookUp(framed.id());
+    try {
+      return framed == null || schema == null || schema.type() != SchemaType.AVRO
+          ? null
+          : timer.run(() -> schema.decode(framed.payload(), style));
+    } catch (InvalidDataException e) {
+      return null;
+    }
   }
 
   /** Returns false if neither the key nor the value would be decoded. It costs little. */

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -213,8 +214,22 @@ public final class RegistryClient {
    * @param message a Protobuf message, or null for the first
    */
   public byte[] encode(String field, String json, int id, @Nullable String message) {
+    return encode(field, json, id, message, null);
+  }
+
+  /** The same, but an ambiguous value is reported to {@code onGuess}, unless that is null. */
+  public byte[] encode(
+      String field,
+      String json,
+      int id,
+      @Nullable String message,
+      @Nullable Consumer<String> onGuess) {
     try {
-      return Framing.frame(id, schema(id).encode(json, message));
+      return Framing.frame(
+          id,
+          onGuess == null
+              ? schema(id).encode(json, message)
+              : schema(id).encode(json, message, onGuess));
     } catch (InvalidDataException e) {
       throw OperationException.badRequest(
           "The " + field + " does not match schema " + id + ". " + e.getMessage());

@@ -64,7 +64,6 @@ public final class RegistryConnection {
                 && own.keySet().stream().anyMatch(key -> key.startsWith("ssl."))
             ? TlsContext.open(KafkaClientSecurityConfig.readTls(own))
             : null;
-    nodes = urls.stream().map(url -> new RemoteRegistry(url, tls, TIMEOUT_MS)).toList();
     properties.forEach(own::putIfAbsent);
     String userInfo = own.getOrDefault("basic.auth.user.info", "");
     if (own.getOrDefault("basic.auth.credentials.source", "").strip().equals("SASL_INHERIT")) {
@@ -79,7 +78,28 @@ public final class RegistryConnection {
         !userInfo.isEmpty()
             ? AuthorizationHeader.basic(userInfo)
             : token.isEmpty() ? "" : "Bearer " + token;
+    Map<String, String> headers =
+        authorization.startsWith("Bearer ") ? bearerHeaders(own) : Map.of();
+    nodes = urls.stream().map(url -> new RemoteRegistry(url, tls, TIMEOUT_MS, headers)).toList();
     client = new RegistryClient(this::send);
+  }
+
+  /** Confluent Cloud takes a token only with the registry's id and the identity pool. */
+  private static Map<String, String> bearerHeaders(Map<String, String> properties) {
+    Map<String, String> headers = new HashMap<>();
+    Map.of(
+            "bearer.auth.logical.cluster", "target-sr-cluster",
+            "bearer.auth.identity.pool.id", "Confluent-Identity-Pool-Id")
+        .forEach(
+            (key, header) -> {
+              String value = properties.getOrDefault(key, "").strip();
+              if (!value.matches("[ -~]*")) {
+                throw new ConfigException(key + " has a character that an HTTP header cannot have");
+              } else if (!value.isEmpty()) {
+                headers.put(header, value);
+              }
+            });
+    return headers;
   }
 
   /** Returns the {@code USER:PASSWORD} of a {@code sasl.jaas.config}, or null if it has none. */
@@ -203,7 +223,7 @@ public final class RegistryConnection {
     while (index < nodes.size() - 1) {
       RemoteRegistry node = nodes.get(index);
       try {
-        new RemoteRegistry(node.url(), node.tls(), PROBE_TIMEOUT_MS)
+        new RemoteRegistry(node.url(), node.tls(), PROBE_TIMEOUT_MS, node.loginHeaders())
             .call(new HttpApi.Request("GET", "/", authorization, null, ""));
         break;
       } catch (IOException e) {
@@ -246,7 +266,10 @@ public final class RegistryConnection {
                   + (authorization.isEmpty() ? " needs a login" : " rejected the login")
                   + ". Set basic.auth.user.info or bearer.auth.token beside "
                   + URL_KEY
-                  + " in the profile.");
+                  + " in the profile."
+                  + (authorization.startsWith("Bearer ")
+                      ? " Confluent Cloud also needs bearer.auth.logical.cluster and bearer.auth.identity.pool.id."
+                      : ""));
         } else if (response.status() < 500 || left == 0) {
           return response;
         }

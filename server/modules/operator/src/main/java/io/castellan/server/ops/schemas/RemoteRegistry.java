@@ -1,6 +1,5 @@
 package io.castellan.server.ops.schemas;
 
-import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.HttpApi;
@@ -12,16 +11,25 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A schema registry in another process, Castellan's or any other. */
-public record RemoteRegistry(HttpUrl url, @Nullable TlsContext tls, int timeoutMs)
+/**
+ * A schema registry in another process, Castellan's or any other.
+ *
+ * @param loginHeaders what each request needs besides its {@code Authorization}
+ */
+public record RemoteRegistry(
+    HttpUrl url, @Nullable TlsContext tls, int timeoutMs, Map<String, String> loginHeaders)
     implements HttpApi {
 
   private static final int MAX_RESPONSE_BYTES = 16 << 20;
   private static final String MEDIA_TYPE = "application/vnd.schemaregistry.v1+json";
 
+  public RemoteRegistry(HttpUrl url, @Nullable TlsContext tls, int timeoutMs) {
+    this(url, tls, timeoutMs, Map.of());
+  }
+
   @Override
   public Response call(Request request) throws IOException {
-    Map<String, String> headers = new HashMap<>();
+    Map<String, String> headers = new HashMap<>(loginHeaders);
     headers.put("Accept", MEDIA_TYPE + ", application/json");
     headers.put("Content-Type", MEDIA_TYPE);
     if (!request.authorization().isEmpty()) {

@@ -2,7 +2,12 @@ package io.castellan.server.ops.topics;
 
 import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,6 +41,41 @@ public final class ConfigRisks {
         config.shows(edit)
             || (before != null && after != null && keepsAsMuch(edit.key(), before, after.strip()));
     return safe ? null : of(edit.key());
+  }
+
+  /**
+   * Returns a sentence for each value that is valid, but probably does not do what its author
+   * wants.
+   *
+   * @param values without units
+   * @param policy the topic's {@code cleanup.policy} if the values have none, or null if unknown
+   */
+  public static List<String> doubts(Map<String, String> values, @Nullable String policy) {
+    List<String> doubts = new ArrayList<>();
+    String effective = values.getOrDefault("cleanup.policy", Objects.toString(policy, "delete"));
+    boolean deletes = words(effective).contains("delete");
+    if (values.containsKey("cleanup.policy") && effective.isBlank()) {
+      doubts.add("cleanup.policy is empty, so nothing is ever deleted or compacted.");
+    }
+    for (String key : List.of("retention.ms", "retention.bytes")) {
+      String value = values.getOrDefault(key, "-1").strip();
+      if (!deletes && !value.equals("-1")) {
+        doubts.add(key + " has no effect, because cleanup.policy does not include delete.");
+      } else {
+        lackOfUnit(key, value).ifPresent(doubts::add);
+      }
+    }
+    return doubts;
+  }
+
+  /** Returns a sentence if a topic's or a broker's retention is too small to be meant. */
+  public static Optional<String> lackOfUnit(String key, String value) {
+    if (!key.matches("(log\\.)?retention\\.(ms|bytes)") || !value.strip().matches("\\d{1,3}")) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "%s=%s keeps almost nothing. For more, add a unit, as in %s. For no limit, use -1."
+            .formatted(key, value.strip(), key.endsWith("ms") ? "7d" : "10GiB"));
   }
 
   private static boolean keepsAsMuch(String key, String before, String after) {

@@ -8,7 +8,9 @@ import io.castellan.server.ops.client.ConfigUnits;
 import io.castellan.server.ops.client.KafkaClusterClient;
 import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,13 +19,15 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the new total, or null to leave it
  * @param steps what differs from the topic's present state
  * @param risks sentences on what cannot be undone; none if the change is harmless
+ * @param doubts sentences on new values that probably do not do what is wanted
  */
 public record TopicAlteration(
     String topic,
     @Nullable Integer partitions,
     List<ConfigEdit> edits,
     List<Step> steps,
-    List<String> risks) {
+    List<String> risks,
+    List<String> doubts) {
   public static final String PARTITIONS_RISK =
       "New records with an existing key may go to a different partition than before. Partitions cannot be removed again.";
 
@@ -41,6 +45,7 @@ public record TopicAlteration(
     List<ConfigEdit> edits = new ArrayList<>();
     List<Step> steps = new ArrayList<>();
     List<String> risks = new ArrayList<>();
+    List<String> doubts = List.of();
     if (!wanted.isEmpty()) {
       DescribedConfig config = kafka.configs().describe(ConfigTarget.topic(name));
       for (ConfigEdit edit : wanted) {
@@ -48,7 +53,7 @@ public record TopicAlteration(
         if (edit.value() == null
             && config.entries().stream().noneMatch(entry -> entry.name().equals(key))) {
           throw OperationException.badRequest("Topic " + name + " has no config key " + key + ".");
-        } else if (!config.shows(edit)) {
+        } else if (!TopicOperations.shows(config, edit)) {
           guard.checkConfig(kafka, name, key);
           edits.add(edit);
           steps.add(
@@ -60,9 +65,15 @@ public record TopicAlteration(
           }
         }
       }
+      Map<String, String> values = new HashMap<>();
+      edits.forEach(edit -> values.compute(edit.key(), (key, none) -> edit.value()));
+      boolean resetsPolicy = edits.contains(new ConfigEdit("cleanup.policy", null));
+      doubts =
+          ConfigRisks.doubts(
+              values, resetsPolicy ? null : config.value("cleanup.policy").orElse(null));
     }
     if (partitions == null || partitions == topic.partitions()) {
-      return new TopicAlteration(name, null, edits, steps, risks);
+      return new TopicAlteration(name, null, edits, steps, risks, doubts);
     } else if (partitions < topic.partitions()) {
       throw OperationException.badRequest(
           "Topic %s has %s, and partitions cannot be removed."
@@ -71,7 +82,7 @@ public record TopicAlteration(
     guard.check(kafka, name, "add partitions to");
     steps.add(new Step("partitions", Integer.toString(topic.partitions()), partitions.toString()));
     risks.add(PARTITIONS_RISK);
-    return new TopicAlteration(name, partitions, edits, steps, risks);
+    return new TopicAlteration(name, partitions, edits, steps, risks, doubts);
   }
 
   /** Changes the config first, so that an invalid value leaves the topic as it was. */

@@ -14,6 +14,7 @@ import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import io.castellan.server.kafkaclient.admin.TopicDraft;
 import io.castellan.server.ops.client.ConfigUnits;
 import io.castellan.server.ops.client.KafkaClusterClient;
+import java.math.BigDecimal;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +84,13 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   /** Converts values such as {@code 7d} to the numbers that brokers expect. */
   public static Map<String, String> withoutUnits(Map<String, String> config) {
+    config.forEach(
+        (key, value) -> {
+          if (value.matches("(?s).*[,;\\s][a-z]+(\\.[a-z]+)+=.*")) {
+            throw OperationException.badRequest(
+                "The value of " + key + " has a further key in it. Give each key by itself.");
+          }
+        });
     Map<String, String> plain = new LinkedHashMap<>(config);
     plain.replaceAll(ConfigUnits::toPlain);
     return plain;
@@ -109,7 +117,7 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
   }
 
   /** A broker prints a value in its own way, such as {@code 0.5} for {@code .50}. */
-  private static boolean shows(DescribedConfig config, ConfigEdit edit) {
+  public static boolean shows(DescribedConfig config, ConfigEdit edit) {
     String shown = config.value(edit.key()).orElse(null);
     String wanted = edit.value();
     boolean same = shown != null && wanted != null && normalize(shown).equals(normalize(wanted));
@@ -118,7 +126,7 @@ public record TopicOperations(KafkaClusterClient kafka, ChangeBarrier barrier) {
 
   private static Object normalize(String value) {
     try {
-      return Double.valueOf(value);
+      return new BigDecimal(value.strip()).stripTrailingZeros();
     } catch (NumberFormatException text) {
       return ConfigRisks.words(value);
     }

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -81,6 +82,7 @@ class MoveSchedulingTest {
     assertEquals(moves.subList(4, 5), tracker.pending());
     assertEquals(
         List.of("Skipping t-3, whose replicas have changed since the plan was made."), notices);
+    assertEquals(Set.of(moves.get(3).partition()), tracker.skipped());
   }
 
   @Test

@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.balance.core.ClusterLoad.Share;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.testing.CompatibilityMatrix;
 import io.castellan.testing.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,7 +39,7 @@ class PlannerPropertiesTest {
   private static final Map<ClusterLoad, List<Move>> PLANS = new HashMap<>();
 
   private static void forSeeds(Consumer<Random> property) {
-    forSeeds(100, property);
+    forSeeds(CompatibilityMatrix.isFull() ? 100 : 50, property);
   }
 
   static void forSeeds(int seeds, Consumer<Random> property) {

@@ -1,6 +1,7 @@
 package io.castellan.server.ops.topics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.kafkaclient.admin.AdminError;
@@ -8,6 +9,7 @@ import io.castellan.server.kafkaclient.admin.ConfigEdit;
 import io.castellan.server.kafkaclient.admin.ConfigTarget;
 import io.castellan.server.kafkaclient.admin.DescribedConfig;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,5 +41,20 @@ class ConfigRisksTest {
     var entry = new DescribedConfig.Entry(key, before, ConfigSource.TOPIC, false, false, null);
     var config = new DescribedConfig(ConfigTarget.topic("t"), List.of(entry), AdminError.NONE);
     assertEquals(risky, ConfigRisks.of(config, new ConfigEdit(key, after)) != null);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "retention.ms, 7, delete, keeps almost nothing",
+    "retention.bytes, 0, delete, keeps almost nothing",
+    "retention.ms, 60000, compact, has no effect",
+    "cleanup.policy, '', delete, is empty",
+    "retention.ms, 60000, 'compact,delete', []",
+    "retention.ms, -1, compact, []"
+  })
+  void valueThatIsProbablyNotMeantGetsAWarning(
+      String key, String value, String policy, String text) {
+    String doubts = ConfigRisks.doubts(Map.of(key, value), policy).toString();
+    assertTrue(doubts.contains(text), doubts);
   }
 }
