@@ -154,7 +154,7 @@ groups:
           severity: warning
         annotations:
           summary: "Hanging transactions block read_committed consumers on {{ $value }} partitions of {{ $labels.instance }}."
-          description: "The broker log names them. Copy the records that you need with a read_uncommitted consumer; kafka-transactions.sh abort then discards them."
+          description: "The broker log names them. Copy the records that you need with a read_uncommitted consumer; castellan transaction abort then discards them."
       - alert: KafkaEventLoopsBusy
         expr: kafka_network_socketserver_networkprocessoravgidle_percent < 0.1
         for: 15m
@@ -279,6 +279,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is below disk_free_limit, which blocks publishers on every node."
           description: "Drain queues, or enlarge the volume."
+      - alert: MqttStoreFilling
+        expr: max by (job, store) (rabbitmq_mqtt_store_usage_ratio{job=~"castellan.*"}) > 0.7
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The store {{ $labels.store }} of {{ $labels.job }} is over 70% full."
+          description: "rabbitmq-diagnostics alarms names the vhost that has the most in it. Delete what is no longer needed, or raise -Xmx on every node."
       - alert: AmqpNodesUnreachable
         expr: max by (job) (rabbitmq_unreachable_cluster_peers_count{job=~"castellan.*"}) > 0
         for: 5m

@@ -4,6 +4,7 @@ import com.sun.tools.attach.AttachNotSupportedException;
 import com.sun.tools.attach.VirtualMachine;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -69,6 +70,23 @@ public final class JmxClient implements AutoCloseable {
       }
     }
     return descriptions;
+  }
+
+  /** Returns the names of each MBean's attributes. */
+  public Map<ObjectName, List<String>> attributes() throws IOException, JMException {
+    Map<ObjectName, List<String>> attributes = new TreeMap<>();
+    for (ObjectName name : names()) {
+      try {
+        attributes.put(
+            name,
+            Arrays.stream(server.getMBeanInfo(name).getAttributes())
+                .map(MBeanAttributeInfo::getName)
+                .toList());
+      } catch (InstanceNotFoundException unregistered) {
+        // It has gone since it was listed.
+      }
+    }
+    return attributes;
   }
 
   private void describeBean(ObjectName name, Map<String, String> descriptions)

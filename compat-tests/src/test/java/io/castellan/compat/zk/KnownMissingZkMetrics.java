@@ -1,96 +1,42 @@
 package io.castellan.compat.zk;
 
-import java.util.Map;
-import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
+import static java.util.stream.Collectors.toSet;
 
-/**
- * The metrics that Apache ZooKeeper reports and a standalone Castellan server does not, each with
- * the reason.
- */
+import io.castellan.compat.harness.CastellanLauncher;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.util.Set;
+import java.util.regex.Pattern;
+
+/** The manual's list of what Apache ZooKeeper reports and Castellan does not. */
 final class KnownMissingZkMetrics {
-  private static final String ENSEMBLE = "ensemble details that Castellan does not measure";
-  private static final String COMMIT_PROCESSOR = "the commit processor exists only in quorum mode";
-  private static final String WATCH_CLEANER =
-      "specific to Apache ZooKeeper's WatchManagerOptimized";
-  private static final String CACHE = "Castellan has no response cache";
+  private static final Pattern ROW = Pattern.compile("(?m)^\\| (`.+?`) \\| \\w.+ \\|$");
+  private static final Pattern NAME = Pattern.compile("`(.+?)`");
 
-  private static final Map<String, String> REASONS = new TreeMap<>();
+  /** The attributes and operations of MBeans. */
+  static final Set<String> ATTRIBUTES = namesUnder("MBeans");
 
-  static {
-    register(
-        ENSEMBLE,
-        "commit_process_time",
-        "commit_propagation_latency",
-        "ensemble_auth_skip",
-        "ensemble_auth_success",
-        "learner_request_processor_queue_size",
-        "om_commit_process_time_ms",
-        "om_proposal_process_time_ms",
-        "proposal_ack_creation_latency",
-        "proposal_latency",
-        "quit_leading_due_to_disloyal_voter",
-        "quorum_ack_latency",
-        "skip_learner_request_to_next_processor_count",
-        "socket_closing_time");
-    register(
-        COMMIT_PROCESSOR,
-        "commit_commit_proc_req_queued",
-        "concurrent_request_processing_in_commit_processor",
-        "local_write_committed_time_ms",
-        "pending_session_queue_size",
-        "read_commit_proc_issued",
-        "read_commit_proc_req_queued",
-        "read_commitproc_time_ms",
-        "read_final_proc_time_ms",
-        "reads_after_write_in_session_queue",
-        "reads_issued_from_session_queue",
-        "request_commit_queued",
-        "requests_in_session_queue",
-        "requests_not_forwarded_to_commit_processor",
-        "server_write_committed_time_ms",
-        "session_queues_drained",
-        "time_waiting_empty_pool_in_commit_processor_read_ms",
-        "write_batch_time_in_commit_processor",
-        "write_commit_proc_issued",
-        "write_commit_proc_req_queued",
-        "write_commitproc_time_ms",
-        "write_final_proc_time_ms");
-    register(
-        WATCH_CLEANER,
-        "add_dead_watcher_stall_time",
-        "dead_watchers_cleaned_latency",
-        "dead_watchers_cleaner_latency",
-        "dead_watchers_cleared",
-        "dead_watchers_queued");
-    register(
-        CACHE,
-        "response_packet_cache_hits",
-        "response_packet_cache_misses",
-        "response_packet_get_children_cache_hits",
-        "response_packet_get_children_cache_misses");
-    register(
-        "specific to Apache ZooKeeper's Netty connection factory", "netty_queued_buffer_capacity");
-    register(
-        "the port opens only when the server is running", "cnxn_closed_without_zk_server_running");
-    register("the hand-off to the log is included in prep_process_time", "proposal_process_time");
-    register("reported only if jvm.pause.monitor is enabled", "jvm_pause_time_ms");
-  }
+  /** The keys of {@code mntr}, as {@link #metricOf} returns them. */
+  static final Set<String> METRICS = namesUnder("Keys of mntr");
 
   private KnownMissingZkMetrics() {}
 
-  private static void register(String reason, String... names) {
-    for (String name : names) {
-      REASONS.put(name, reason);
+  /** Returns the names in the first column of a section's rows that give a reason. */
+  private static Set<String> namesUnder(String heading) {
+    String page;
+    try {
+      page =
+          Files.readString(CastellanLauncher.home().resolve("docs/reference/missing-metrics.md"));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-  }
-
-  /**
-   * Returns the reason why Castellan does not report an Apache ZooKeeper metric, or null if
-   * Castellan is expected to report it.
-   */
-  static @Nullable String reason(String metric) {
-    return REASONS.get(metric);
+    String section = page.substring(page.indexOf("\n### " + heading + "\n") + 1).split("\n#", 2)[0];
+    return ROW.matcher(section)
+        .results()
+        .flatMap(row -> NAME.matcher(row.group(1)).results())
+        .map(name -> name.group(1))
+        .collect(toSet());
   }
 
   /** Returns the base metric name of an {@code mntr} key. */

@@ -22,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -47,25 +46,16 @@ class QuorumMBeansCompatTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.ZOOKEEPER_3_9_6;
 
   /**
-   * Matches the MBean attributes and operations that only Apache ZooKeeper has (see {@link
-   * ZkJmxCompatTest}), including {@code disableDigest()}.
-   */
-  private static final Pattern APACHE_ONLY =
-      Pattern.compile(
-          ".*/(FlushDelay|MaxWriteQueuePollTime|MaxBatchSize|LargeRequest\\w+|CommitProc\\w+"
-              + "|RequestThrottleStallTime|resetNonMTLSConnCount\\(\\)|disableDigest\\(\\)"
-              + "|Tick)");
-
-  /**
-   * The MBeans, {@code srvr} output and AdminServer responses of an ensemble, keyed by server mode
-   * (leader or follower).
+   * The MBeans, {@code srvr} output, metrics and AdminServer responses of an ensemble, keyed by
+   * server mode (leader or follower).
    */
   private record MonitoringOutput(
       Map<String, Set<String>> beans,
       Map<String, Set<String>> summaries,
-      Map<String, String> commands) {
+      Map<String, String> commands,
+      Map<String, Set<String>> metrics) {
     MonitoringOutput() {
-      this(new HashMap<>(), new HashMap<>(), new HashMap<>());
+      this(new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>());
     }
   }
 
@@ -82,6 +72,11 @@ class QuorumMBeansCompatTest {
       assertEquals(expected, castellan.beans.get(mode), mode);
       assertEquals(apache.summaries.get(mode), castellan.summaries.get(mode), mode);
       assertEquals(apache.commands.get(mode), castellan.commands.get(mode), mode);
+      Set<String> missing = new TreeSet<>(apache.metrics.getOrDefault(mode, Set.of()));
+      assertTrue(missing.contains("quorum_size"), missing::toString);
+      missing.removeAll(castellan.metrics.getOrDefault(mode, Set.of()));
+      missing.removeAll(KnownMissingZkMetrics.METRICS);
+      assertEquals(Set.of(), missing, "The keys of the " + mode + "'s mntr");
     }
   }
 
@@ -96,7 +91,12 @@ class QuorumMBeansCompatTest {
       throws Exception {
     try (ZkEnsemble ensemble =
         new ZkEnsemble(
-            directory, 2, 1, "admin.enableServer=true", "admin.serverAddress=127.0.0.1")) {
+            directory,
+            2,
+            1,
+            "4lw.commands.whitelist=*",
+            "admin.enableServer=true",
+            "admin.serverAddress=127.0.0.1")) {
       Concurrently.start(
           ensemble.ids(), id -> ensemble.start(id, id == apacheId ? APACHE_RELEASE : null));
       ensemble.awaitLeader(2);
@@ -115,6 +115,7 @@ class QuorumMBeansCompatTest {
         }
         output.summaries.put(mode, summary(ensemble.port(id)));
         output.commands.put(mode, commands(ensemble.adminPort(id)));
+        output.metrics.put(mode, metrics(ensemble.port(id)));
       }
     }
   }
@@ -139,7 +140,7 @@ class QuorumMBeansCompatTest {
     return view.describe().entrySet().stream()
         .map(entry -> entry.getKey() + " " + entry.getValue().split(" ", 2)[0])
         .map(text -> text.replaceAll("127.0.0.1:\\d+", "ADDRESS"))
-        .filter(text -> !APACHE_ONLY.matcher(text.split(" ", 2)[0]).matches())
+        .filter(text -> !KnownMissingZkMetrics.ATTRIBUTES.contains(text.replaceAll(".*/| .*", "")))
         .filter(text -> !text.contains("name3=Connections"))
         .collect(Collectors.toCollection(TreeSet::new));
   }
@@ -153,5 +154,15 @@ class QuorumMBeansCompatTest {
         .lines()
         .map(line -> line.startsWith("Proposal") ? line : line.split(":", 2)[0])
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /** Returns the metrics in {@code mntr}, without the id that those of a learner start with. */
+  private static Set<String> metrics(int port) throws IOException {
+    return ReadinessProbe.fourLetterWord(port, "mntr")
+        .lines()
+        .map(line -> KnownMissingZkMetrics.metricOf(line.split("\t", 2)[0]))
+        .map(name -> name.replaceFirst("^\\d+_", ""))
+        .filter(name -> !name.endsWith("_per_namespace")) // They depend on who wrote what.
+        .collect(Collectors.toSet());
   }
 }

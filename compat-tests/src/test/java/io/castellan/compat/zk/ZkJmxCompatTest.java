@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import javax.management.JMException;
 import org.junit.jupiter.api.Test;
@@ -29,16 +28,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ZkJmxCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final String BEANS = "org.apache.ZooKeeperService:*";
-
-  /**
-   * The MBean attributes that Apache ZooKeeper has and Castellan lacks, each mapped to the reason
-   * why Castellan lacks it.
-   */
-  private static final Map<String, String> APACHE_ONLY =
-      Map.ofEntries(
-          Map.entry("CommitProcMaxReadBatchSize", "Castellan has no commit processor"),
-          Map.entry("CommitProcMaxCommitBatchSize", "Castellan has no commit processor"),
-          Map.entry("RequestThrottleStallTime", "throttled requests are queued, not polled"));
 
   /** Attributes whose values depend on the process or on timing. */
   private static final Set<String> VARIABLE_ATTRIBUTES =
@@ -105,7 +94,7 @@ class ZkJmxCompatTest {
       throws IOException, JMException {
     try (RawZkSession session = load(server.port());
         JmxClient beans = JmxClient.attach(server.process().pid(), BEANS)) {
-      return describe(beans, APACHE_ONLY.keySet());
+      return describe(beans, KnownMissingZkMetrics.ATTRIBUTES);
     }
   }
 

@@ -195,12 +195,12 @@ class ZkMonitoringCompatTest {
     Set<String> apacheNames = new TreeSet<>();
     apache.forEach(name -> apacheNames.add(KnownMissingZkMetrics.metricOf(name)));
     for (String metric : all) {
-      String reason = KnownMissingZkMetrics.reason(metric);
+      boolean listed = KnownMissingZkMetrics.METRICS.contains(metric);
       boolean reportedByCastellan = reported.containsKey(metric);
-      if (apacheNames.contains(metric) && !reportedByCastellan && reason == null) {
+      if (apacheNames.contains(metric) && !reportedByCastellan && !listed) {
         addDifference("mntr", "-", metric);
-      } else if (reportedByCastellan && reason != null) {
-        addDifference("mntr", "+", metric + ", although listed as unreported: " + reason);
+      } else if (reportedByCastellan && listed) {
+        addDifference("mntr", "+", metric + ", although listed as missing");
       } else if (!apacheNames.contains(metric)
           && release == ApacheRelease.ZOOKEEPER_3_9_6
           // Only Castellan has a budget for state.

@@ -10,6 +10,7 @@ import io.castellan.server.firststart.FirstStart;
 import io.castellan.server.kafka.kraft.ControllerMonitoring;
 import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
@@ -17,6 +18,7 @@ import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +26,11 @@ import java.util.regex.Pattern;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,10 +109,79 @@ class ControllerRequestMetricsTest {
     }
   }
 
+  @Test
+  void brokerReportsMetadataThatIsStaleOrCannotBeApplied() throws Exception {
+    Path values = Files.writeString(directory.resolve("values"), "ms=5000");
+    long startMs = System.currentTimeMillis();
+    Closer controller = new Closer();
+    try (controller) {
+      KraftNode node =
+          controller.add(
+              KraftNode.start(
+                  config(1, "controller", "CONTROLLER://" + controllerAddress),
+                  (lane, cause) -> {}));
+      ControllerMonitoring monitoring =
+          controller.add(ControllerMonitoring.start(node, (lane, cause) -> {}));
+      try (KafkaBroker broker = startBroker(config(2, "broker", "PLAINTEXT://" + brokerAddress));
+          Admin admin = Admin.create(Map.of("bootstrap.servers", brokerAddress))) {
+        long nowMs = System.currentTimeMillis();
+        Await.strictly(() -> value(broker.metrics(), "last-applied-record-timestamp") >= nowMs);
+        assertTrue(value(monitoring, "LastAppliedRecordTimestamp") >= nowMs);
+        assertEquals(0, value(monitoring, "LastAppliedRecordLagMs"));
+        Await.strictly(() -> value(monitoring, "LatestSnapshotGeneratedBytes") > 0);
+        // The age starts again with each snapshot.
+        Await.strictly(() -> value(monitoring, "LatestSnapshotGeneratedAgeMs") > 100);
+        Await.strictly(
+            () ->
+                value(monitoring, "LatestSnapshotGeneratedAgeMs")
+                    < System.currentTimeMillis() - nowMs);
+        for (String name : List.of("start-time-ms", "StartTimeMs")) {
+          long startedMs = value(broker.metrics(), name);
+          assertTrue(startMs <= startedMs && startedMs <= nowMs, name);
+        }
+        long offset = value(monitoring, "LastAppliedRecordOffset");
+        long operations = value(monitoring, "EventQueueOperationsStartedCount");
+
+        setDefault(admin, "log.retention.ms", "${file:" + values + ":ms}");
+        assertTrue(value(monitoring, "LastAppliedRecordOffset") > offset);
+        assertTrue(value(monitoring, "EventQueueOperationsStartedCount") > operations);
+        assertEquals(0, value(broker.metrics(), "metadata-apply-error-count"));
+        Files.delete(values);
+        setDefault(admin, "max.connections", "1000");
+        Await.strictly(() -> value(broker.metrics(), "metadata-apply-error-count") > 0);
+
+        Await.strictly(() -> value(broker.metrics(), "last-applied-record-lag-ms") < 1000);
+        controller.close();
+        Await.strictly(() -> value(broker.metrics(), "last-applied-record-lag-ms") > 1500);
+      }
+    }
+  }
+
+  private static long value(ServerMetricsReader metrics, String name) {
+    return ((Number) OperationsMetricsTest.read(metrics, name)).longValue();
+  }
+
+  private static void setDefault(Admin admin, String key, String value) throws Exception {
+    var change = new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET);
+    admin
+        .incrementalAlterConfigs(
+            Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""), List.of(change)))
+        .all()
+        .get();
+  }
+
   private BrokerConfig config(int id, String roles, String listeners) throws Exception {
     KraftConfig config =
         KraftConfig.of(
             Map.of(
+                "config.providers",
+                "file",
+                "config.providers.file.class",
+                FileConfigProvider.class.getName(),
+                "metadata.log.max.snapshot.interval.ms",
+                "500",
+                "controlled.shutdown.enable",
+                "false",
                 "process.roles",
                 roles,
                 "node.id",

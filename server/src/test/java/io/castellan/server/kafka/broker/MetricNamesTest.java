@@ -41,7 +41,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the names of all metrics against release 0.1 and against the documentation. */
+/**
+ * Checks the names of all metrics against release 0.1, the common templates and the documentation.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @NeedsZooKeeper
 class MetricNamesTest {
@@ -130,7 +132,7 @@ class MetricNamesTest {
 
   @Test
   void everyReleasedPrometheusSeriesIsStillExported() throws IOException {
-    Set<String> missing = new TreeSet<>(released("released-prometheus-series.txt"));
+    Set<String> missing = new TreeSet<>(lines("released-prometheus-series.txt"));
     scrape()
         .lines()
         .filter(line -> !line.startsWith("#"))
@@ -148,10 +150,22 @@ class MetricNamesTest {
 
   @Test
   void everyReleasedMBeanAttributeKeepsItsNameAndType() throws Exception {
-    List<String> missing = new ArrayList<>(released("released-mbeans.txt"));
+    List<String> missing = new ArrayList<>(lines("released-mbeans.txt"));
     Await.eventually(
         () -> {
           missing.removeIf(this::isRegistered);
+          assertEquals(List.of(), missing);
+        });
+  }
+
+  @Test
+  void commonTemplatesFindWhatTheyRead() throws Exception {
+    List<String> missing = new ArrayList<>(lines("template-metrics.txt"));
+    String text = scrape() + PrometheusExposition.format(kraftMetrics, false).text();
+    text.lines().forEach(line -> missing.remove(line.split("[{ ]", 2)[0]));
+    Await.eventually(
+        () -> {
+          missing.removeIf(line -> line.contains(":") && isRegistered(line));
           assertEquals(List.of(), missing);
         });
   }
@@ -197,7 +211,7 @@ class MetricNamesTest {
 
   /**
    * Returns whether an MBean is registered with all expected attributes. {@code line} holds the
-   * MBean's name, followed by those attributes.
+   * MBean's name, followed by those attributes, with or without their types.
    */
   private boolean isRegistered(String line) {
     List<String> words = List.of(line.split(" ", -1));
@@ -205,6 +219,7 @@ class MetricNamesTest {
       Set<String> attributes = new HashSet<>();
       for (ObjectName name : mbeans.queryNames(new ObjectName(words.get(0)), null)) {
         for (MBeanAttributeInfo attribute : mbeans.getMBeanInfo(name).getAttributes()) {
+          attributes.add(attribute.getName());
           attributes.add(attribute.getName() + ":" + attribute.getType().replace("java.lang.", ""));
         }
       }
@@ -214,7 +229,7 @@ class MetricNamesTest {
     }
   }
 
-  private static List<String> released(String resource) throws IOException {
+  private static List<String> lines(String resource) throws IOException {
     try (InputStream in =
         Objects.requireNonNull(MetricNamesTest.class.getResourceAsStream(resource))) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8)

@@ -66,6 +66,7 @@ class MonitoringConfigTest {
       KRaftElectionsFrequent kafka_server_raft_metrics_current_epoch 9x120 9+1x120
       AmqpMemoryAlarm rabbitmq_alarms_memory_used_watermark 0x120 1x120
       AmqpDiskAlarm rabbitmq_alarms_free_disk_space_watermark 0x120 1x120
+      MqttStoreFilling rabbitmq_mqtt_store_usage_ratio 0x120 1x120
       AmqpNodesUnreachable rabbitmq_unreachable_cluster_peers_count 0x120 1x120
       AmqpBacklogGrowing rabbitmq_queue_messages_ready 900x120 900+900x120
       TieredUploadsFailing kafka_server_brokertopicmetrics_remotecopyerrors_total 9x120 9+1x120

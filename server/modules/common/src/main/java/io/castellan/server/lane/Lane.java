@@ -86,6 +86,7 @@ public final class Lane implements Executor, Watchdog.Worker, AutoCloseable {
   private volatile boolean failed;
   private volatile boolean blocking;
   private volatile boolean vital;
+  private volatile @Nullable TaskObserver observer;
   // The following fields are accessed only by the thread that is currently running the lane's
   // tasks.
   private long timerSequence;
@@ -123,6 +124,16 @@ public final class Lane implements Executor, Watchdog.Worker, AutoCloseable {
    */
   public void markVital() {
     vital = true;
+  }
+
+  /** Receives the times of each queued task, on the thread that ran it. */
+  public interface TaskObserver {
+    void onTask(long queuedNanos, long runNanos);
+  }
+
+  /** Times the tasks that are queued from now on. Timers and hooks are left out. Thread-safe. */
+  public void observe(TaskObserver newObserver) {
+    observer = newObserver;
   }
 
   /** Starts the lane's thread. */
@@ -210,7 +221,19 @@ public final class Lane implements Executor, Watchdog.Worker, AutoCloseable {
    * the new task, and the task would never run.
    */
   public void enqueue(Runnable task) {
-    queue.offer(task);
+    TaskObserver current = observer;
+    queue.offer(current == null ? task : timed(task, current));
+  }
+
+  private Runnable timed(Runnable task, TaskObserver times) {
+    long queuedNanos = clock.nanoTime();
+    Runnable timed =
+        () -> {
+          long startNanos = clock.nanoTime();
+          task.run();
+          times.onTask(startNanos - queuedNanos, clock.nanoTime() - startNanos);
+        };
+    return task instanceof LaneThreadTask ? new LaneThreadTask(timed) : timed;
   }
 
   /**

@@ -35,7 +35,9 @@ public final class ConcurrentSummaryMetric implements ReadOnlyHistogram {
       return;
     }
     bucketCounts.getAndIncrement(HistogramBuckets.indexOf(counted));
-    sum.add(counted);
+    if (counted > 0) { // Most requests have 0 for several of their times.
+      sum.add(counted);
+    }
     min.accumulate(counted);
     max.accumulate(counted);
   }

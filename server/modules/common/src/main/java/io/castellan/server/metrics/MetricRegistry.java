@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -223,6 +224,20 @@ public final class MetricRegistry {
    */
   public synchronized void onRefresh(Supplier<CompletableFuture<?>> refresher) {
     refreshers.add(refresher);
+  }
+
+  /**
+   * Registers what starts a measurement that is worth its cost only if the metrics have a reader.
+   */
+  public void onFirstRefresh(Runnable start) {
+    AtomicBoolean started = new AtomicBoolean();
+    onRefresh(
+        () -> {
+          if (!started.getAndSet(true)) {
+            start.run();
+          }
+          return CompletableFuture.completedFuture(null);
+        });
   }
 
   /**

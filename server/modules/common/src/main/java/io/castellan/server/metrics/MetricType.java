@@ -20,6 +20,9 @@ public enum MetricType {
   /** A {@link #HISTOGRAM} for which JMX also reports the rate of events. */
   TIMER,
 
+  /** A distribution of sizes in bytes. */
+  SIZE_HISTOGRAM,
+
   /** A ZooKeeper summary: count, sum, mean, minimum and maximum, and the median for Prometheus. */
   BASIC_SUMMARY,
 
@@ -28,6 +31,11 @@ public enum MetricType {
    * has only the median.
    */
   ADVANCED_SUMMARY;
+
+  /** Returns by what a recorded value of a histogram or timer is divided for export. */
+  public double divisor() {
+    return this == SIZE_HISTOGRAM ? 1 : 1000;
+  }
 
   boolean isDistribution() {
     return this != GAUGE && this != COUNTER && this != TIME_SHARE;

@@ -79,6 +79,22 @@ public final class PerEntityMetrics<E> {
     add(descriptor, MetricType.HISTOGRAM, "", micros);
   }
 
+  /** Declares a {@link #histogram} for which JMX also reports the rate of events. */
+  public void timer(MetricDescriptor descriptor, Function<E, ReadOnlyHistogram> micros) {
+    add(descriptor, MetricType.TIMER, "calls", micros);
+  }
+
+  /** Declares a histogram of sizes in bytes. */
+  public void sizeHistogram(MetricDescriptor descriptor, Function<E, ReadOnlyHistogram> bytes) {
+    add(descriptor, MetricType.SIZE_HISTOGRAM, "", bytes);
+  }
+
+  /** Declares the fraction of time that each entity has spent in some state since it started. */
+  public void timeShare(
+      MetricDescriptor descriptor, String unit, Function<E, ThreadUtilizationSample> share) {
+    add(descriptor, MetricType.TIME_SHARE, unit, share);
+  }
+
   void add(MetricDescriptor descriptor, MetricType type, String unit, Function<E, ?> source) {
     registry.claim(descriptor);
     metrics.add(new Metric<>(descriptor, type, unit, source));

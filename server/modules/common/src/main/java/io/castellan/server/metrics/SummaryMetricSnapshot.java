@@ -58,6 +58,15 @@ public record SummaryMetricSnapshot(long count, long sum, long min, long max, lo
     return Arrays.stream(buckets).sum();
   }
 
+  /** Returns the mean of the recent values, or 0 if there are none. */
+  public double recentMean() {
+    double recentSum = 0;
+    for (int i = 0; i < buckets.length; i++) {
+      recentSum += buckets[i] * (double) valueOf(i);
+    }
+    return recentSum / (double) Math.max(1, recentCount());
+  }
+
   /**
    * Returns the sample standard deviation of the recent values, or 0 if there are fewer than two.
    */

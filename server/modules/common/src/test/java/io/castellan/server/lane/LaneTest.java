@@ -40,6 +40,20 @@ class LaneTest {
   }
 
   @Test
+  void observerGetsEachTasksWaitAndRunTime() {
+    Lane lane = lane(8);
+    List<String> times = new ArrayList<>();
+    lane.observe((queued, run) -> times.add(queued / 1_000_000 + "+" + run / 1_000_000));
+    lane.execute(() -> clock.advanceMs(5));
+    lane.executeOnLaneThread(() -> clock.advanceMs(7));
+    clock.advanceMs(2);
+
+    lane.runOnce();
+
+    assertEquals(List.of("2+5", "7+7"), times);
+  }
+
+  @Test
   void fullQueueRejectsTryExecuteButAcceptsExecute() {
     Lane lane = lane(1);
     assertTrue(lane.tryExecute(() -> {}));

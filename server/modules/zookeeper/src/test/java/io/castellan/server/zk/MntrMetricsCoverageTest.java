@@ -72,6 +72,7 @@ class MntrMetricsCoverageTest {
   private static final Set<String> ENSEMBLE_ONLY =
       Set.of(
           "commit_count",
+          "commit_propagation_latency",
           "diff_count",
           "election_time",
           "follower_sync_time",
@@ -83,6 +84,8 @@ class MntrMetricsCoverageTest {
           "looking_count",
           "observer_sync_time",
           "proposal_count",
+          "proposal_latency",
+          "quorum_ack_latency",
           "revalidate_count",
           "snap_count",
           "unavailable_time");
@@ -507,6 +510,16 @@ class MntrMetricsCoverageTest {
           }
         },
         "ensemble_auth_fail");
+    assertIncreases(
+        server,
+        () -> {
+          ZooKeeper client = server.client();
+          client.addAuthInfo("ensemble", "production".getBytes(StandardCharsets.UTF_8));
+          client.addAuthInfo("ensemble", new byte[0]);
+          client.close();
+        },
+        "ensemble_auth_success",
+        "ensemble_auth_skip");
     assertIncreases(
         server,
         () -> {

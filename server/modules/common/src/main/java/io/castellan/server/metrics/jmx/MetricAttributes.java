@@ -15,7 +15,6 @@ import java.util.function.Supplier;
  * Builds the attributes of one MBean, with the names that Apache Kafka uses for each metric type.
  */
 final class MetricAttributes {
-  private static final double MICROS_PER_MILLI = 1000;
   private static final double NANOS_PER_SECOND = 1e9;
   private static final List<String> PERCENTILES = List.of("50", "75", "95", "98", "99", "999");
 
@@ -52,9 +51,18 @@ final class MetricAttributes {
               metric.unit(),
               "NANOSECONDS",
               NANOS_PER_SECOND);
-      case HISTOGRAM -> addHistogram(() -> (SummaryMetricSnapshot) value.get());
+      case HISTOGRAM, SIZE_HISTOGRAM -> {
+        if (descriptor.isAttribute()) {
+          addPercentiles(
+              descriptor.name(),
+              () -> (SummaryMetricSnapshot) value.get(),
+              metric.type().divisor());
+        } else {
+          addHistogram(() -> (SummaryMetricSnapshot) value.get(), metric.type().divisor());
+        }
+      }
       case TIMER -> {
-        addHistogram(() -> (SummaryMetricSnapshot) value.get());
+        addHistogram(() -> (SummaryMetricSnapshot) value.get(), metric.type().divisor());
         addMeter(() -> ((SummaryMetricSnapshot) value.get()).count(), metric.unit(), "SECONDS", 1);
         attributes.put("LatencyUnit", () -> "MILLISECONDS");
       }
@@ -92,16 +100,24 @@ final class MetricAttributes {
     attributes.put("FifteenMinuteRate", () -> meter.fifteenMinuteRate() / divisor);
   }
 
-  private void addHistogram(Supplier<SummaryMetricSnapshot> micros) {
-    attributes.put("Count", () -> micros.get().count());
-    attributes.put("Min", () -> micros.get().min() / MICROS_PER_MILLI);
-    attributes.put("Max", () -> micros.get().max() / MICROS_PER_MILLI);
-    attributes.put("Mean", () -> micros.get().mean() / MICROS_PER_MILLI);
-    attributes.put("StdDev", () -> micros.get().standardDeviation() / MICROS_PER_MILLI);
+  /** Adds attributes such as {@code event-queue-time-ms-p99}. */
+  private void addPercentiles(String name, Supplier<SummaryMetricSnapshot> values, double divisor) {
+    attributes.put(name + "-max", () -> values.get().percentile(1) / divisor);
+    for (String digits : List.of("50", "95", "99", "999")) {
+      double quantile = Double.parseDouble("0." + digits);
+      attributes.put(name + "-p" + digits, () -> values.get().percentile(quantile) / divisor);
+    }
+  }
+
+  private void addHistogram(Supplier<SummaryMetricSnapshot> values, double divisor) {
+    attributes.put("Count", () -> values.get().count());
+    attributes.put("Min", () -> values.get().min() / divisor);
+    attributes.put("Max", () -> values.get().max() / divisor);
+    attributes.put("Mean", () -> values.get().mean() / divisor);
+    attributes.put("StdDev", () -> values.get().standardDeviation() / divisor);
     for (String digits : PERCENTILES) {
       double quantile = Double.parseDouble("0." + digits);
-      attributes.put(
-          digits + "thPercentile", () -> micros.get().percentile(quantile) / MICROS_PER_MILLI);
+      attributes.put(digits + "thPercentile", () -> values.get().percentile(quantile) / divisor);
     }
   }
 }

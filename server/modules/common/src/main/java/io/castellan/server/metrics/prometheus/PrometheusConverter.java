@@ -1,6 +1,7 @@
 package io.castellan.server.metrics.prometheus;
 
 import io.castellan.server.metrics.MetricLabels;
+import io.castellan.server.metrics.MetricType;
 import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 import io.castellan.server.metrics.ThreadUtilizationSample;
@@ -9,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts the metrics of a registry to Prometheus metric families. */
 final class PrometheusConverter {
-  private static final double MICROS_PER_MILLI = 1000;
-
   /**
    * The quantiles that Apache ZooKeeper's Prometheus provider exports for a basic summary metric.
    */
@@ -68,7 +67,7 @@ final class PrometheusConverter {
     switch (family.type()) {
       case GAUGE, TIME_SHARE -> addNumbers(out.gauge(name, help), family);
       case COUNTER -> addNumbers(out.counter(name, help), family);
-      case HISTOGRAM, TIMER -> addHistograms(name, help, family);
+      case HISTOGRAM, TIMER, SIZE_HISTOGRAM -> addHistograms(name, help, family);
       case BASIC_SUMMARY -> addSummaries(out.summary(name, help), family, BASIC_QUANTILES);
       case ADVANCED_SUMMARY -> addSummaries(out.summary(name, help), family, ADVANCED_QUANTILES);
     }
@@ -98,28 +97,30 @@ final class PrometheusConverter {
     PrometheusWriter.Family quantiles = out.gauge(name, help);
     PrometheusWriter.Family counts = out.counter(name + "_count", "Number of values in " + name);
     for (MetricsSnapshot.Sample sample : family.samples()) {
-      SummaryMetricSnapshot micros = (SummaryMetricSnapshot) sample.value();
-      if (micros.count() == 0 && !sample.labels().isEmpty()) {
+      SummaryMetricSnapshot values = (SummaryMetricSnapshot) sample.value();
+      if (values.count() == 0 && !sample.labels().isEmpty()) {
         // Skip empty histograms. Most Kafka APIs are never called, and each empty histogram would
         // add seven time series.
         continue;
       }
-      counts.add(sample.labels(), (double) micros.count());
-      KAFKA_QUANTILES.forEach(quantile -> addMillis(quantiles, sample.labels(), quantile, micros));
+      counts.add(sample.labels(), (double) values.count());
+      KAFKA_QUANTILES.forEach(
+          quantile -> addQuantile(quantiles, sample.labels(), quantile, values, family.type()));
       if (name.equals(REQUEST_TIME)) {
-        addMillis(quantiles, sample.labels(), "0.5", micros);
+        addQuantile(quantiles, sample.labels(), "0.5", values, family.type());
       }
     }
   }
 
-  private static void addMillis(
+  private static void addQuantile(
       PrometheusWriter.Family target,
       MetricLabels labels,
       String quantile,
-      SummaryMetricSnapshot micros) {
+      SummaryMetricSnapshot values,
+      MetricType type) {
     target.add(
         labels.with("quantile", quantile),
-        micros.percentile(Double.parseDouble(quantile)) / MICROS_PER_MILLI);
+        values.percentile(Double.parseDouble(quantile)) / type.divisor());
   }
 
   private static void addSummaries(

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.StrimziReporterSettings;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -9,15 +10,14 @@ import io.castellan.server.kafka.metrics.BrokerState;
 import io.castellan.server.kafka.metrics.ClientTelemetryExporter;
 import io.castellan.server.kafka.metrics.ControllerMetrics;
 import io.castellan.server.kafka.metrics.LinuxDiskIoMetrics;
+import io.castellan.server.kafka.metrics.NodeMetrics;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.kafka.metrics.StateBudgetMetrics;
+import io.castellan.server.kafka.metrics.StrimziReporter;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
-import io.castellan.server.metrics.CastellanVersion;
 import io.castellan.server.metrics.MBeanNamePrefix;
-import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricsSnapshot;
-import io.castellan.server.metrics.PerEntityMetrics;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.metrics.jmx.JmxExporter;
 import io.castellan.server.metrics.prometheus.PrometheusEndpoint;
@@ -54,10 +54,12 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
   private final BrokerResourceManager runtime;
   private final JmxExporter jmx;
   private final @Nullable ClientTelemetryManager telemetry;
+  private volatile Settings settings;
   private volatile BrokerState state = BrokerState.STARTING;
 
   BrokerMetricsPublisher(BrokerConfig config, BrokerResourceManager runtime) {
     this.runtime = runtime;
+    this.settings = config.settings();
     this.jmx = new JmxExporter(registry, runtime.maintenanceLane());
     this.telemetry =
         endpointAddress == null
@@ -78,6 +80,10 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
     }
   }
 
+  void onConfigChanged(Settings effective) {
+    settings = effective;
+  }
+
   void setState(BrokerState newState) {
     state = newState;
   }
@@ -92,6 +98,11 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
       PrometheusEndpoint endpoint =
           runtime.add(new PrometheusEndpoint(transport, endpointAddress, this, true));
       log.info("Metrics endpoint started address={} path=/metrics", endpoint.address());
+    }
+    if (StrimziReporterSettings.isNamed(settings)) {
+      runtime.add(
+          new StrimziReporter(
+              settings, transport, this, () -> settings.text(StrimziReporterSettings.ALLOW_LIST)));
     }
     runtime.addMaintenanceTask(jmx).start();
     registry.advanceWindowsOn(runtime.maintenanceLane());
@@ -108,11 +119,16 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
     long startedMs = runtime.clock().wallClockMs();
     registry.declareLazily(
         unused -> {
-          declareIdentity(lifecycle.metadataCache(), startedMs);
-          ControllerMetrics cluster =
-              new ControllerMetrics(lifecycle::isController, lifecycle.metadataCache()::image);
+          MetadataCache cache = lifecycle.metadataCache();
+          NodeMetrics.declareIdentity(
+              registry,
+              NodeMetrics.BROKER,
+              cache.brokerId(),
+              () -> cache.image().clusterId(),
+              startedMs);
+          ControllerMetrics cluster = new ControllerMetrics(lifecycle::isController, cache::image);
           cluster.declare(registry);
-          cluster.declareOfflineReplicas(registry, lifecycle.metadataCache().brokerId());
+          cluster.declareOfflineReplicas(registry, cache.brokerId());
           network.declareMetrics(registry, startNanos);
           lifecycle.declareMetrics(registry);
           storage.declareMetrics(registry);
@@ -148,7 +164,7 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
   }
 
   private void declareProcessMetrics() {
-    MBeanNamePrefix server = new MBeanNamePrefix("kafka.server", "KafkaServer");
+    MBeanNamePrefix server = NodeMetrics.BROKER;
     registry.gauge(
         server.metric(
             "BrokerState",
@@ -156,23 +172,5 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
         () -> state.code());
     LinuxDiskIoMetrics.declare(registry, server);
     StateBudgetMetrics.declare(registry, runtime.state().budget());
-  }
-
-  private void declareIdentity(MetadataCache metadataCache, long startedMs) {
-    registry.gauge(
-        new MBeanNamePrefix("kafka.server", "KafkaServer")
-            .metric("ClusterId", "The cluster ID")
-            .jmxOnly(),
-        () -> metadataCache.image().clusterId());
-    MBeanNamePrefix type = new MBeanNamePrefix("kafka.server", "app-info");
-    PerEntityMetrics<String> info =
-        registry.forOne(
-            CastellanVersion.TEXT,
-            MetricLabels.of("id", Integer.toString(metadataCache.brokerId())));
-    info.gauge(
-        type.attribute("Version", "Castellan's version and commit").jmxOnly(), version -> version);
-    info.gauge(
-        type.attribute("StartTimeMs", "When the broker started serving, in epoch milliseconds"),
-        version -> startedMs);
   }
 }

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.group;
 
+import io.castellan.server.kafka.group.common.GroupKind;
+
 /** Receives the events that group coordinator metrics count. Called on the lanes of all shards. */
 public interface GroupMetricsListener {
   /** A listener that ignores all events. */
@@ -15,7 +17,7 @@ public interface GroupMetricsListener {
         public void onOffsetsDeleted(int offsets) {}
 
         @Override
-        public void onRebalanceCompleted() {}
+        public void onRebalanceCompleted(GroupKind kind) {}
       };
 
   /** Called after an offset commit, with the number of offsets committed. */
@@ -27,6 +29,6 @@ public interface GroupMetricsListener {
   /** Called with the number of offsets deleted by an OffsetDelete request. */
   void onOffsetsDeleted(int offsets);
 
-  /** Called when a classic group completes a rebalance. */
-  void onRebalanceCompleted();
+  /** Called when a classic group completes a rebalance, or another gets a new target assignment. */
+  void onRebalanceCompleted(GroupKind kind);
 }

@@ -2,10 +2,13 @@ package io.castellan.server.kafka.kraft;
 
 import static java.util.Objects.requireNonNull;
 
+import io.castellan.server.config.StrimziReporterSettings;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.metrics.ControllerMetrics;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.kafka.metrics.StateBudgetMetrics;
+import io.castellan.server.kafka.metrics.StrimziReporter;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
@@ -18,6 +21,7 @@ import io.castellan.server.net.BlockingTaskThreadPools;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 
 /** Exports the metrics of a node that is only a controller, as a broker exports its own. */
@@ -33,9 +37,11 @@ public final class ControllerMonitoring implements ServerMetricsReader, AutoClos
       throws IOException {
     ControllerMonitoring monitoring = new ControllerMonitoring();
     MetricRegistry registry = monitoring.registry;
+    long startedMs = Clock.SYSTEM.wallClockMs();
     registry.declareLazily(
         unused -> {
           node.declareMetrics(registry);
+          node.declareOwnMetrics(registry, startedMs);
           requireNonNull(node.controllers().local()).declareMetrics(registry);
           node.replicationStats().declareControllerMetrics(registry);
           new ControllerMetrics(node::isActiveController, () -> node.image().cluster())
@@ -45,6 +51,18 @@ public final class ControllerMonitoring implements ServerMetricsReader, AutoClos
     InetSocketAddress address = PrometheusAddress.parse(System::getProperty);
     if (address != null) {
       monitoring.resources.add(new PrometheusEndpoint(node.transport(), address, monitoring, true));
+    }
+    if (StrimziReporterSettings.isNamed(node.staticConfig())) {
+      monitoring.resources.add(
+          new StrimziReporter(
+              node.staticConfig(),
+              node.transport(),
+              monitoring,
+              () ->
+                  node.image()
+                      .cluster()
+                      .config(ConfigEntity.ALL_BROKERS)
+                      .get(StrimziReporterSettings.ALLOW_LIST)));
     }
     Lane lane =
         monitoring.resources.add(new Lane("metrics", LANE_CAPACITY, Clock.SYSTEM, onFailure));
@@ -56,7 +74,9 @@ public final class ControllerMonitoring implements ServerMetricsReader, AutoClos
 
   @Override
   public CompletableFuture<MetricsSnapshot> read() {
-    return CompletableFuture.supplyAsync(registry::read, BlockingTaskThreadPools.cpu());
+    Executor worker = BlockingTaskThreadPools.cpu();
+    return CompletableFuture.supplyAsync(registry::refresh, worker)
+        .thenApplyAsync(unused -> registry.read(), worker);
   }
 
   @Override

@@ -2,8 +2,11 @@ package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.LaneMetrics;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -67,5 +70,26 @@ public record ControllerMetrics(BooleanSupplier isController, Supplier<ClusterIm
             .flatMap(topic -> topic.partitions().stream())
             .filter(filter)
             .count();
+  }
+
+  /** Declares the metrics of the lane that runs the controller. */
+  public static void declareEventQueue(MetricRegistry registry, Lane lane) {
+    MBeanNamePrefix type = new MBeanNamePrefix("kafka.controller", "ControllerEventManager");
+    LaneMetrics tasks = new LaneMetrics(registry, List.of(lane));
+    registry.gauge(
+        type.metric("EventQueueSize", "Tasks that wait for the controller thread"), tasks::depth);
+    registry.histogram(
+        type.metric(
+            "EventQueueTimeMs",
+            "Time that a task waits for the controller thread, in milliseconds"),
+        tasks.queueMicros());
+    registry.histogram(
+        type.metric(
+            "EventQueueProcessingTimeMs",
+            "Time that a task runs on the controller thread, in milliseconds"),
+        tasks.runMicros());
+    registry.gauge(
+        type.metric("AvgIdleRatio", "Recent idle share of the controller thread, from 0 to 1"),
+        tasks::idleRatio);
   }
 }

@@ -1,8 +1,12 @@
 package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.group.GroupMetricsListener;
+import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.PerEntityMetrics;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -13,7 +17,7 @@ public final class GroupCoordinatorCounters implements GroupMetricsListener {
   private final LongAdder committed = new LongAdder();
   private final LongAdder expired = new LongAdder();
   private final LongAdder deleted = new LongAdder();
-  private final LongAdder rebalances = new LongAdder();
+  private final Map<GroupKind, LongAdder> rebalances = new ConcurrentHashMap<>();
 
   @Override
   public void onOffsetsCommitted(int offsets) {
@@ -31,8 +35,12 @@ public final class GroupCoordinatorCounters implements GroupMetricsListener {
   }
 
   @Override
-  public void onRebalanceCompleted() {
-    rebalances.increment();
+  public void onRebalanceCompleted(GroupKind kind) {
+    rebalances(kind).increment();
+  }
+
+  private LongAdder rebalances(GroupKind kind) {
+    return rebalances.computeIfAbsent(kind, first -> new LongAdder());
   }
 
   /** Registers the offset and rebalance counters as attributes of the group coordinator's MBean. */
@@ -50,6 +58,14 @@ public final class GroupCoordinatorCounters implements GroupMetricsListener {
     set.counter(
         type.attribute("group-completed-rebalance-count", "Completed rebalances of classic groups"),
         "",
-        c -> c.rebalances.sum());
+        c -> c.rebalances(GroupKind.CLASSIC).sum());
+    for (GroupKind kind : EnumSet.complementOf(EnumSet.of(GroupKind.CLASSIC))) {
+      set.counter(
+          type.attribute(
+              kind.text() + "-group-rebalance-count",
+              "New target assignments of " + kind.text() + " groups"),
+          "",
+          c -> c.rebalances(kind).sum());
+    }
   }
 }

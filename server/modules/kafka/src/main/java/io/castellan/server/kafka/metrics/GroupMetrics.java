@@ -1,10 +1,12 @@
 package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.common.GroupLag;
+import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.PerEntityMetrics;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 
 /**
  * The metrics of the groups that this broker coordinates: Apache Kafka's, plus the lag of each
@@ -21,6 +24,12 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class GroupMetrics {
   private static final String DOMAIN = "kafka.coordinator.group";
+  public static final MBeanNamePrefix COORDINATOR =
+      new MBeanNamePrefix("kafka.server", "group-coordinator-metrics");
+
+  /** The states of the groups with server-side assignment that classic groups do not have. */
+  private static final List<String> MODERN_STATES = List.of("NotReady", "Assigning", "Reconciling");
+
   private static final List<String> STATES =
       List.of("PreparingRebalance", "CompletingRebalance", "Stable", "Empty", "Dead");
 
@@ -79,6 +88,7 @@ public final class GroupMetrics {
           manager.metric("NumGroups" + state, "Groups in the state " + state),
           () -> groups().states().getOrDefault(state, 0));
     }
+    declareCountsByType(registry);
     registry.gauge(manager.metric("NumOffsets", "Committed offsets"), () -> groups().offsetCount());
 
     registry
@@ -115,6 +125,26 @@ public final class GroupMetrics {
                 .metric("Lag", "Records of a topic that the group has not consumed yet")
                 .jmxOnly(),
             Map.Entry::getValue);
+  }
+
+  private void declareCountsByType(MetricRegistry registry) {
+    registry
+        .forEach(
+            () -> List.of(GroupKind.values()), kind -> MetricLabels.of("protocol", kind.text()))
+        .gauge(
+            COORDINATOR.attribute("group-count", "Groups that this broker coordinates, by type"),
+            kind -> (long) groups().count(each -> each.kind() == kind));
+    PerEntityMetrics<String> states =
+        registry.forEach(
+            () -> Stream.concat(STATES.stream(), MODERN_STATES.stream()).toList(),
+            state -> MetricLabels.of("state", state));
+    for (GroupKind kind : GroupKind.values()) {
+      states.gauge(
+          COORDINATOR.attribute(
+              kind.text() + "-group-count", "The " + kind.text() + " groups among them, by state"),
+          state ->
+              (long) groups().count(each -> each.kind() == kind && each.state().equals(state)));
+    }
   }
 
   private CompletableFuture<?> refresh() {

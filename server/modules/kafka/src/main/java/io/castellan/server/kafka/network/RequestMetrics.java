@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.schema.ErrorCounts;
 import io.castellan.server.metrics.ConcurrentSummaryMetric;
 import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.PerEntityMetrics;
@@ -19,7 +20,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -33,9 +33,43 @@ import org.jspecify.annotations.Nullable;
  * request until its response is ready, including waits for data or replicas. Thread-safe.
  */
 public final class RequestMetrics {
-  private static final int QUEUE = 0;
-  private static final int LOCAL = 1;
-  private static final int REMOTE = 2;
+  /** What a {@link RequestTimer} measures, in microseconds or in bytes. */
+  enum Detail {
+    QUEUE("RequestQueueTimeMs", "Time that a request waits for a thread, in milliseconds"),
+    LOCAL(
+        "LocalTimeMs",
+        "Time in the handler, or to append to or read the local log, in milliseconds"),
+    REMOTE(
+        "RemoteTimeMs",
+        "Time spent waiting for followers, records, a coordinator or the controller, in milliseconds"),
+    THROTTLE(
+        "ThrottleTimeMs",
+        "Time for which a quota holds back the client's next request, in milliseconds"),
+    RESPONSE_QUEUE(
+        "ResponseQueueTimeMs",
+        "Time that a response waits for its event loop and for earlier responses, in milliseconds"),
+    RESPONSE_SEND(
+        "ResponseSendTimeMs",
+        "Time until the socket has taken a response's last byte, in milliseconds"),
+    CONVERSION(
+        "MessageConversionsTimeMs",
+        "Time to recompress records or to convert their format, in milliseconds"),
+    REQUEST_BYTES("RequestBytes", "Size of a request without its header"),
+    TEMPORARY_BYTES(
+        "TemporaryMemoryBytes", "Bytes of records that a request decompressed or converted");
+
+    private final String mbeanName;
+    private final String help;
+
+    Detail(String mbeanName, String help) {
+      this.mbeanName = mbeanName;
+      this.help = help;
+    }
+
+    boolean appliesTo(ApiKey api) {
+      return hasRecords(api) || (this != CONVERSION && this != TEMPORARY_BYTES);
+    }
+  }
 
   private final ApiKey api;
   private final Requests clients;
@@ -57,14 +91,8 @@ public final class RequestMetrics {
     private final LongAdder[] byVersion = new LongAdder[api.maxVersion() + 1];
     private final ConcurrentSummaryMetric totalMicros = new ConcurrentSummaryMetric();
 
-    /** The queue, local and remote times, or none for an API that does not tell them apart. */
-    private final List<ConcurrentSummaryMetric> phaseMicros =
-        hasPhases()
-            ? List.of(
-                new ConcurrentSummaryMetric(),
-                new ConcurrentSummaryMetric(),
-                new ConcurrentSummaryMetric())
-            : List.of();
+    /** The histogram of each {@link Detail}, or none before the first is needed. */
+    private volatile List<ConcurrentSummaryMetric> details = List.of();
 
     private Requests() {
       for (int version = 0; version < byVersion.length; version++) {
@@ -87,10 +115,23 @@ public final class RequestMetrics {
       totalMicros.add(TimeUnit.NANOSECONDS.toMicros(elapsedNanos));
     }
 
-    void onTimed(long queueNanos, long localNanos, long remoteNanos) {
-      phaseMicros.get(QUEUE).add(TimeUnit.NANOSECONDS.toMicros(queueNanos));
-      phaseMicros.get(LOCAL).add(TimeUnit.NANOSECONDS.toMicros(localNanos));
-      phaseMicros.get(REMOTE).add(TimeUnit.NANOSECONDS.toMicros(remoteNanos));
+    void add(Detail detail, long value) {
+      if (detail.appliesTo(api)) {
+        histogram(detail).add(value);
+      }
+    }
+
+    // The list is built from the same constants, and never stored.
+    @SuppressWarnings("EnumOrdinal")
+    private ConcurrentSummaryMetric histogram(Detail detail) {
+      return (details.isEmpty() ? createDetails() : details).get(detail.ordinal());
+    }
+
+    private synchronized List<ConcurrentSummaryMetric> createDetails() {
+      if (details.isEmpty()) {
+        details = Stream.of(Detail.values()).map(each -> new ConcurrentSummaryMetric()).toList();
+      }
+      return details;
     }
   }
 
@@ -100,17 +141,19 @@ public final class RequestMetrics {
    *
    * @param isAggregate whether other request types have the same parts, and advance their windows
    */
-  private record RequestType(String name, List<Requests> parts, boolean isAggregate) {
-    boolean hasPhases() {
-      return !parts.get(0).phaseMicros.isEmpty();
+  private record RequestType(ApiKey api, String name, List<Requests> parts, boolean isAggregate) {
+    /** Most APIs are never called, and would each add several MBeans. */
+    boolean reports(Detail detail) {
+      return detail.appliesTo(api)
+          && (hasRecords(api) || parts.stream().anyMatch(part -> !part.details.isEmpty()));
     }
 
-    ReadOnlyHistogram times(Function<Requests, ConcurrentSummaryMetric> micros) {
+    ReadOnlyHistogram merged(Function<Requests, ConcurrentSummaryMetric> values) {
       return new ReadOnlyHistogram() {
         @Override
         public SummaryMetricSnapshot read() {
           return parts.stream()
-              .map(part -> micros.apply(part).read())
+              .map(part -> values.apply(part).read())
               .reduce(SummaryMetricSnapshot::merge)
               .orElseThrow();
         }
@@ -118,7 +161,7 @@ public final class RequestMetrics {
         @Override
         public void advanceWindow() {
           if (!isAggregate) {
-            parts.forEach(part -> micros.apply(part).advanceWindow());
+            parts.forEach(part -> values.apply(part).advanceWindow());
           }
         }
       };
@@ -133,7 +176,7 @@ public final class RequestMetrics {
     this.followers = api == ApiKey.FETCH ? new Requests() : null;
   }
 
-  private boolean hasPhases() {
+  private static boolean hasRecords(ApiKey api) {
     return api == ApiKey.PRODUCE || api == ApiKey.FETCH;
   }
 
@@ -162,17 +205,16 @@ public final class RequestMetrics {
             type.metric(
                 "TotalTimeMs",
                 "Time from reading a request until its response is ready, in milliseconds"),
-            requestType -> requestType.times(part -> part.totalMicros));
-    declarePhases(
-        type,
-        registry.forEach(
-            () -> requestTypes.stream().filter(RequestType::hasPhases).toList(),
-            requestType -> MetricLabels.of("request", requestType.name)));
-    registry.onRefresh(
-        () -> {
-          all.forEach(each -> each.timed = each.hasPhases());
-          return CompletableFuture.completedFuture(null);
-        });
+            requestType -> requestType.merged(part -> part.totalMicros));
+    for (Detail detail : Detail.values()) {
+      declare(
+          detail,
+          type.metric(detail.mbeanName, detail.help),
+          registry.forEach(
+              () -> requestTypes.stream().filter(each -> each.reports(detail)).toList(),
+              requestType -> MetricLabels.of("request", requestType.name)));
+    }
+    registry.onFirstRefresh(() -> all.forEach(each -> each.timed = true));
     registry
         .forEach(
             () -> requestTypes.stream().flatMap(RequestMetrics::usedVersions).toList(),
@@ -189,32 +231,30 @@ public final class RequestMetrics {
             count -> count.value.getAsLong());
   }
 
-  private static void declarePhases(MBeanNamePrefix type, PerEntityMetrics<RequestType> types) {
-    types.histogram(
-        type.metric(
-            "RequestQueueTimeMs",
-            "Time that a Produce or Fetch request waits for a thread, in milliseconds"),
-        each -> each.times(part -> part.phaseMicros.get(QUEUE)));
-    types.histogram(
-        type.metric("LocalTimeMs", "Time to append to or read the local log, in milliseconds"),
-        each -> each.times(part -> part.phaseMicros.get(LOCAL)));
-    types.histogram(
-        type.metric("RemoteTimeMs", "Time spent waiting for followers or records, in milliseconds"),
-        each -> each.times(part -> part.phaseMicros.get(REMOTE)));
+  private static void declare(
+      Detail detail, MetricDescriptor descriptor, PerEntityMetrics<RequestType> types) {
+    Function<RequestType, ReadOnlyHistogram> values =
+        each -> each.merged(part -> part.histogram(detail));
+    if (detail == Detail.REQUEST_BYTES || detail == Detail.TEMPORARY_BYTES) {
+      types.sizeHistogram(descriptor, values);
+    } else {
+      types.histogram(descriptor, values);
+    }
   }
 
   private static Stream<RequestType> requestTypes(List<RequestMetrics> sameApi) {
-    String name = sameApi.get(0).api.displayName();
+    ApiKey api = sameApi.get(0).api;
+    String name = api.displayName();
     List<Requests> clients = sameApi.stream().map(each -> each.clients).toList();
     List<Requests> followers =
         sameApi.stream().flatMap(each -> Stream.ofNullable(each.followers)).toList();
     return followers.isEmpty()
-        ? Stream.of(new RequestType(name, clients, false))
+        ? Stream.of(new RequestType(api, name, clients, false))
         : Stream.of(
             new RequestType(
-                name, Stream.concat(clients.stream(), followers.stream()).toList(), true),
-            new RequestType(name + "Consumer", clients, false),
-            new RequestType(name + "Follower", followers, false));
+                api, name, Stream.concat(clients.stream(), followers.stream()).toList(), true),
+            new RequestType(api, name + "Consumer", clients, false),
+            new RequestType(api, name + "Follower", followers, false));
   }
 
   private static Stream<Count> usedVersions(RequestType type) {

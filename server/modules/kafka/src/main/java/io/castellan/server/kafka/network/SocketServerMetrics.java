@@ -74,6 +74,8 @@ public final class SocketServerMetrics {
   private final AtomicInteger nextProcessorId = new AtomicInteger();
   private final Map<CountKey, Integer> connections = new ConcurrentHashMap<>();
 
+  final DeprecatedRequests deprecated = new DeprecatedRequests();
+
   /** Returns the counters for a listener's connections on an event loop. */
   Processor processor(String listener, Executor eventLoop) {
     return processors.computeIfAbsent(
@@ -119,6 +121,7 @@ public final class SocketServerMetrics {
 
   /** Declares the {@code socket-server-metrics}. */
   public void declareMetrics(MetricRegistry registry) {
+    deprecated.declareMetrics(registry);
     registry.gauge(
         new MBeanNamePrefix("kafka.network", "RequestChannel")
             .metric(

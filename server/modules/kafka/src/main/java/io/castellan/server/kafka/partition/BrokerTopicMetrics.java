@@ -1,6 +1,8 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.ValidationStats;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -33,6 +35,10 @@ public final class BrokerTopicMetrics {
         "ProduceMessageConversionsPerSec",
         "requests",
         "Records converted from the message formats before Kafka 0.11"),
+    FETCH_CONVERSIONS(
+        "FetchMessageConversionsPerSec",
+        "requests",
+        "Records converted to the message formats before Kafka 0.11"),
     FETCH_REQUESTS(
         "TotalFetchRequestsPerSec",
         "requests",
@@ -41,8 +47,42 @@ public final class BrokerTopicMetrics {
         "FailedFetchRequestsPerSec",
         "requests",
         "Fetches that failed because a log could not be read"),
+    SHARE_FETCHES(
+        "TotalShareFetchRequestsPerSec", "requests", "Share fetches, counted per partition"),
+    FAILED_SHARE_FETCHES(
+        "FailedShareFetchRequestsPerSec", "requests", "Share fetches that got a partition's error"),
+    SHARE_ACKS(
+        "TotalShareAcknowledgementRequestsPerSec",
+        "requests",
+        "Requests with a share group's acknowledgements, counted per partition"),
+    FAILED_SHARE_ACKS(
+        "FailedShareAcknowledgementRequestsPerSec",
+        "requests",
+        "Those whose acknowledgements were refused"),
     REPLICATION_BYTES_IN("ReplicationBytesInPerSec", "bytes", "Bytes fetched from leaders"),
-    REPLICATION_BYTES_OUT("ReplicationBytesOutPerSec", "bytes", "Bytes sent to followers");
+    REPLICATION_BYTES_OUT("ReplicationBytesOutPerSec", "bytes", "Bytes sent to followers"),
+    REASSIGNMENT_BYTES_IN(
+        "ReassignmentBytesInPerSec",
+        "bytes",
+        "Bytes fetched for replicas that a reassignment adds"),
+    REASSIGNMENT_BYTES_OUT(
+        "ReassignmentBytesOutPerSec", "bytes", "Bytes sent to replicas that a reassignment adds"),
+    NO_KEY(
+        "NoKeyCompactedTopicRecordsPerSec",
+        "requests",
+        "Records that a compacted topic rejected for lack of a key"),
+    INVALID_MAGIC(
+        "InvalidMagicNumberRecordsPerSec",
+        "requests",
+        "Appends rejected because they mix message formats"),
+    INVALID_CRC(
+        "InvalidMessageCrcRecordsPerSec",
+        "requests",
+        "Appends rejected for a wrong checksum or an impossible size"),
+    INVALID_OFFSET(
+        "InvalidOffsetOrSequenceRecordsPerSec",
+        "requests",
+        "Appends rejected because a batch's offsets or sequence number are malformed");
 
     final String mbeanName;
     final String unit;
@@ -54,9 +94,13 @@ public final class BrokerTopicMetrics {
       this.help = help;
     }
 
-    /** Apache Kafka reports replication traffic only for the whole broker. */
+    /** Apache Kafka reports the meters from replication traffic on only for the whole broker. */
     boolean isPerTopic() {
-      return this != REPLICATION_BYTES_IN && this != REPLICATION_BYTES_OUT;
+      return compareTo(REPLICATION_BYTES_IN) < 0;
+    }
+
+    boolean isForShareGroups() {
+      return compareTo(SHARE_FETCHES) >= 0 && isPerTopic();
     }
   }
 
@@ -72,7 +116,9 @@ public final class BrokerTopicMetrics {
     this.topic = topic;
     this.totals = totals;
     for (Meter meter : Meter.values()) {
-      counts.put(meter, new LongAdder());
+      if (totals == null || meter.isPerTopic()) {
+        counts.put(meter, new LongAdder());
+      }
     }
   }
 
@@ -96,12 +142,23 @@ public final class BrokerTopicMetrics {
     add(Meter.PRODUCE_REQUESTS, 1);
   }
 
-  /** Updates the produce metrics for an append that was rejected with the given error. */
-  void onAppendRejected(ErrorCode error, int bytes) {
+  /** Updates the produce metrics for an append that was rejected. */
+  void onAppendRejected(LogAppendResult result, int bytes) {
     add(Meter.PRODUCE_REQUESTS, 1);
-    switch (error) {
+    ValidationStats.Defect defect = result.stats().defect();
+    if (defect != null) {
+      add(
+          switch (defect) {
+            case MAGIC -> Meter.INVALID_MAGIC;
+            case OFFSET_OR_SEQUENCE -> Meter.INVALID_OFFSET;
+            case NO_KEY -> Meter.NO_KEY;
+          },
+          result.stats().defects());
+    }
+    switch (result.error()) {
+      case CORRUPT_MESSAGE -> add(Meter.INVALID_CRC, 1);
       case MESSAGE_TOO_LARGE -> add(Meter.BYTES_REJECTED, bytes);
-      case NOT_LEADER_OR_FOLLOWER, RECORD_LIST_TOO_LARGE, CORRUPT_MESSAGE, KAFKA_STORAGE_ERROR -> {
+      case NOT_LEADER_OR_FOLLOWER, RECORD_LIST_TOO_LARGE, KAFKA_STORAGE_ERROR -> {
         // Apache Kafka expects these errors in normal operation and does not count them as
         // failures.
       }
@@ -115,6 +172,35 @@ public final class BrokerTopicMetrics {
     add(byFollower ? Meter.REPLICATION_BYTES_OUT : Meter.BYTES_OUT, bytes);
   }
 
+  /** Counts fetched bytes a second time, because a reassignment is adding the follower. */
+  public void onFetchedForReassignment(long bytes) {
+    add(Meter.REASSIGNMENT_BYTES_OUT, bytes);
+  }
+
+  /** Counts records that were converted for an old consumer. */
+  public void onDownConverted(long records) {
+    add(Meter.FETCH_CONVERSIONS, records);
+  }
+
+  /** Counts one partition of a share fetch. */
+  public void onShareFetch() {
+    add(Meter.SHARE_FETCHES, 1);
+  }
+
+  public void onShareFetchFailed() {
+    add(Meter.FAILED_SHARE_FETCHES, 1);
+  }
+
+  /** Counts a request's acknowledgements for one partition. */
+  public void onShareAcknowledged(ErrorCode outcome) {
+    add(Meter.SHARE_ACKS, 1);
+    add(Meter.FAILED_SHARE_ACKS, outcome == ErrorCode.NONE ? 0 : 1);
+  }
+
+  boolean hasShareTraffic() {
+    return count(Meter.SHARE_FETCHES) + count(Meter.SHARE_ACKS) > 0;
+  }
+
   /** Counts the bytes that one partition of a share fetch returned. */
   public void onShareFetched(long bytes) {
     add(Meter.BYTES_OUT, bytes);
@@ -126,7 +212,8 @@ public final class BrokerTopicMetrics {
   }
 
   /** Counts bytes that a follower on this broker has fetched from its leader. */
-  void onReplicated(int bytes) {
+  void onReplicated(int bytes, boolean forReassignment) {
+    add(Meter.REASSIGNMENT_BYTES_IN, forReassignment ? bytes : 0);
     add(Meter.REPLICATION_BYTES_IN, bytes);
   }
 
@@ -140,7 +227,9 @@ public final class BrokerTopicMetrics {
 
   private void add(Meter meter, long amount) {
     if (amount != 0) {
-      counter(meter).add(amount);
+      if (totals == null || meter.isPerTopic()) {
+        counter(meter).add(amount);
+      }
       if (totals != null) {
         totals.add(meter, amount);
       }

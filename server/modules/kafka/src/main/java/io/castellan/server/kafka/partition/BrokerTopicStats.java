@@ -8,6 +8,7 @@ import io.castellan.server.metrics.PerEntityMetrics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,11 @@ public final class BrokerTopicStats {
 
   public final LongAdder remoteSearches = new LongAdder();
   public final LongAdder expiredRemoteFetches = new LongAdder();
+
+  /** The share fetches that wait for records, and those that gave up. */
+  public final LongAdder shareFetches = new LongAdder();
+
+  public final LongAdder expiredShareFetches = new LongAdder();
 
   private volatile boolean tiered;
 
@@ -57,17 +63,25 @@ public final class BrokerTopicStats {
   /** Declares the {@code BrokerTopicMetrics} meters. */
   void declareMetrics(MetricRegistry registry) {
     MBeanNamePrefix type = new MBeanNamePrefix("kafka.server", "BrokerTopicMetrics");
-    PerEntityMetrics<BrokerTopicMetrics> totalsAndTopics =
-        registry.forEach(
-            () -> Stream.concat(Stream.of(allTopics), topics.values().stream()).toList(),
-            metrics -> MetricLabels.of("topic", metrics.topic()));
+    PerEntityMetrics<BrokerTopicMetrics> everyTopic = totalsAnd(registry, topic -> true);
+    // Most topics have no share group, and would each add four MBeans.
+    PerEntityMetrics<BrokerTopicMetrics> sharedTopics =
+        totalsAnd(registry, BrokerTopicMetrics::hasShareTraffic);
     for (BrokerTopicMetrics.Meter meter : BrokerTopicMetrics.Meter.values()) {
       MetricDescriptor descriptor = type.metric(meter.mbeanName, meter.help);
       if (meter.isPerTopic()) {
-        totalsAndTopics.counter(descriptor, meter.unit, metrics -> metrics.count(meter));
+        (meter.isForShareGroups() ? sharedTopics : everyTopic)
+            .counter(descriptor, meter.unit, metrics -> metrics.count(meter));
       } else {
         registry.counter(descriptor, meter.unit, () -> allTopics.count(meter));
       }
     }
+  }
+
+  private PerEntityMetrics<BrokerTopicMetrics> totalsAnd(
+      MetricRegistry registry, Predicate<BrokerTopicMetrics> filter) {
+    return registry.forEach(
+        () -> Stream.concat(Stream.of(allTopics), topics.values().stream().filter(filter)).toList(),
+        metrics -> MetricLabels.of("topic", metrics.topic()));
   }
 }

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.partition;
 
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricLabels;
@@ -32,11 +33,23 @@ public final class HostedPartitionMetrics {
   private static void declareLogs(PerEntityMetrics<PartitionHandle> each) {
     MBeanNamePrefix log = new MBeanNamePrefix("kafka.log", "Log");
     each.gauge(log.metric("Size", "Size of the log in bytes"), p -> p.view().sizeInBytes());
+    each.gauge(
+        log.metric(
+            "RetentionSizeInPercent",
+            "Size of the log as a percentage of retention.bytes; 0 without that limit or with tiered storage"),
+        HostedPartitionMetrics::retentionPercent);
     each.gauge(log.metric("NumLogSegments", "Segments in the log"), p -> p.view().segmentCount());
     each.gauge(
         log.metric("LogStartOffset", "First offset in the log"), p -> p.view().logStartOffset());
     each.gauge(
         log.metric("LogEndOffset", "Offset of the next record"), p -> p.view().logEndOffset());
+  }
+
+  private static int retentionPercent(PartitionHandle partition) {
+    TopicConfig config = partition.config();
+    return config.retentionBytes() <= 0 || config.tiering().enabled()
+        ? 0
+        : (int) (100.0 * partition.view().sizeInBytes() / config.retentionBytes());
   }
 
   private static void declareReplicas(PerEntityMetrics<PartitionHandle> each) {
@@ -72,6 +85,10 @@ public final class HostedPartitionMetrics {
     registry.gauge(
         type.metric("PartitionCount", "Replicas on this broker"),
         () -> count(partitions, p -> true));
+    registry.gauge(
+        type.metric(
+            "ProducerIdCount", "Producer ids with state, summed over the replicas on this broker"),
+        () -> partitions.all().mapToInt(p -> p.partition().log().producerCount()).sum());
     registry.gauge(
         type.metric("LeaderCount", "Partitions that this broker leads"),
         () -> count(partitions, p -> p.role().isLeader()));

@@ -8,6 +8,7 @@ import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.PerEntityMetrics;
+import io.castellan.server.metrics.WindowedSensor;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Supplier;
@@ -22,70 +23,24 @@ final class RaftMetrics {
   /** Strimzi's rules for jmx_exporter drop the hyphen of this MBean's type. */
   private static final String STRIMZI_PREFIX = "kafka_server_raftmetrics_";
 
-  /** The values of the current and the previous 30 seconds, as in Apache Kafka's sensors. */
-  private final class Sensor {
-    private static final long WINDOW_MS = 30_000;
-
-    private final double[] sums = new double[2];
-    private final double[] maxima = new double[2];
-    private final long[] counts = new long[2];
-    private long windowStartMs = clock.monotonicMs();
-
-    synchronized void record(double value) {
-      advance();
-      sums[0] += value;
-      maxima[0] = Math.max(maxima[0], value);
-      counts[0]++;
-    }
-
-    synchronized double average() {
-      advance();
-      return (sums[0] + sums[1]) / (double) (counts[0] + counts[1]);
-    }
-
-    synchronized double max() {
-      advance();
-      return counts[0] + counts[1] == 0 ? Double.NaN : Math.max(maxima[0], maxima[1]);
-    }
-
-    synchronized double perSecond() {
-      long ageMs = advance();
-      return (sums[0] + sums[1]) * 1000 / (double) (WINDOW_MS + ageMs);
-    }
-
-    /** Returns the age of the current window. */
-    private long advance() {
-      long nowMs = clock.monotonicMs();
-      for (; nowMs - windowStartMs >= WINDOW_MS; windowStartMs += WINDOW_MS) {
-        sums[1] = sums[0];
-        maxima[1] = maxima[0];
-        counts[1] = counts[0];
-        sums[0] = 0;
-        maxima[0] = 0;
-        counts[0] = 0;
-      }
-      return nowMs - windowStartMs;
-    }
-  }
-
   private record Append(long endOffset, long timeMs) {}
 
   private final Clock clock;
-  private final Sensor commitLatency;
-  private final Sensor electionLatency;
-  private final Sensor appended;
-  private final Sensor fetched;
-  private final Sensor busySeconds;
+  private final WindowedSensor commitLatency;
+  private final WindowedSensor electionLatency;
+  private final WindowedSensor appended;
+  private final WindowedSensor fetched;
+  private final WindowedSensor busySeconds;
   private final ArrayDeque<Append> uncommitted = new ArrayDeque<>();
   private long leaderlessSinceMs;
 
   RaftMetrics(Clock clock) {
     this.clock = clock;
-    commitLatency = new Sensor();
-    electionLatency = new Sensor();
-    appended = new Sensor();
-    fetched = new Sensor();
-    busySeconds = new Sensor();
+    commitLatency = new WindowedSensor(clock);
+    electionLatency = new WindowedSensor(clock);
+    appended = new WindowedSensor(clock);
+    fetched = new WindowedSensor(clock);
+    busySeconds = new WindowedSensor(clock);
     leaderlessSinceMs = clock.monotonicMs();
   }
 

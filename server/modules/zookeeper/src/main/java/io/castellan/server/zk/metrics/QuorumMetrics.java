@@ -1,5 +1,6 @@
 package io.castellan.server.zk.metrics;
 
+import static io.castellan.server.metrics.SummaryMetric.Detail.ADVANCED;
 import static io.castellan.server.metrics.SummaryMetric.Detail.BASIC;
 
 import io.castellan.server.metrics.MetricRegistry;
@@ -24,6 +25,9 @@ public final class QuorumMetrics {
   private final SummaryMetric snapshotsInFlight;
   private final SummaryMetric followerSyncMs;
   private final SummaryMetric observerSyncMs;
+  private final SummaryMetric proposalMs;
+  private final SummaryMetric quorumAckMs;
+  private final SummaryMetric commitPropagationMs;
   private long lastElectionMs;
 
   /**
@@ -46,6 +50,9 @@ public final class QuorumMetrics {
     proposalsReceived = registry.counter("learner_proposal_received_count");
     commitsReceived = registry.counter("learner_commit_received_count");
     revalidations = registry.counter("revalidate_count");
+    proposalMs = registry.summary("proposal_latency", ADVANCED);
+    quorumAckMs = registry.summary("quorum_ack_latency", ADVANCED);
+    commitPropagationMs = registry.summary("commit_propagation_latency", ADVANCED);
   }
 
   /** Counts a transition to the LOOKING state. */
@@ -122,6 +129,16 @@ public final class QuorumMetrics {
   /** Counts a commit received from the leader. */
   public void onCommitReceived() {
     commitsReceived.increment();
+  }
+
+  /** Records the age at which a proposal reached this follower, by the two servers' clocks. */
+  public void onProposalLatency(long ageMs) {
+    proposalMs.add(Math.max(0, ageMs));
+  }
+
+  /** Records a transaction's age when the leader has its quorum, or a learner has its commit. */
+  public void onCommitLatency(long ageMs, boolean isLeader) {
+    (isLeader ? quorumAckMs : commitPropagationMs).add(Math.max(0, ageMs));
   }
 
   /** Counts a session revalidation, on the leader or on a learner. */

@@ -34,6 +34,8 @@ public final class ZkRequestProcessingMetrics {
   private final SummaryMetric childrenChangedWatchCount;
   private final SingleWriterCounter revalidatedConnections;
   private final SingleWriterCounter wrongEnsemble;
+  private final SingleWriterCounter rightEnsemble;
+  private final SingleWriterCounter uncheckedEnsemble;
   private final KeyedMetrics<SingleWriterCounter> quotaErrors;
   private final NamespaceTraffic readBytes;
   private final NamespaceTraffic writtenBytes;
@@ -47,6 +49,8 @@ public final class ZkRequestProcessingMetrics {
     connectionsLost = registry.counter("connection_drop_count");
     revalidatedConnections = registry.counter("connection_revalidate_count");
     wrongEnsemble = registry.counter("ensemble_auth_fail");
+    rightEnsemble = registry.counter("ensemble_auth_success");
+    uncheckedEnsemble = registry.counter("ensemble_auth_skip");
     // auth_failed_count is a counter, but it is registered as a gauge because Apache ZooKeeper
     // exposes it as one.
     authFailures = registry.unlistedCounter();
@@ -111,6 +115,11 @@ public final class ZkRequestProcessingMetrics {
   /** Counts a client that was rejected because it expected a different {@code ensembleAuthName}. */
   public void onWrongEnsemble() {
     wrongEnsemble.increment();
+  }
+
+  /** Counts an {@code ensemble} auth request whose name was right, or was not compared. */
+  public void onEnsembleAccepted(boolean compared) {
+    (compared ? rightEnsemble : uncheckedEnsemble).increment();
   }
 
   /** Counts a failed authentication. */

@@ -1,7 +1,9 @@
 package io.castellan.server.zk.pipeline;
 
 import io.castellan.server.config.Membership;
+import io.castellan.server.health.PeerReports;
 import io.castellan.server.zk.metrics.QuorumMetrics;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +42,9 @@ public interface QuorumPeerMonitoringView {
    * master.
    */
   long learnerMasterId();
+
+  /** Tests this server's links to the voters. The future completes on any thread. */
+  CompletableFuture<PeerReports> testLinks();
 
   QuorumMetrics metrics();
 }

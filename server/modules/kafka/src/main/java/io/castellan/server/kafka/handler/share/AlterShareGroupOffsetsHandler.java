@@ -119,6 +119,8 @@ public final class AlterShareGroupOffsetsHandler
         outcomes.set(index, topicError(topic, Uuid.ZERO, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
       } else if (topicImage == null) {
         outcomes.set(index, topicError(topic, Uuid.ZERO, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION));
+      } else if (context.isFencedFrom(cluster.get().topicConfig(topic.topicName()))) {
+        outcomes.set(index, topicError(topic, topicImage.id(), ErrorCode.POLICY_VIOLATION));
       } else {
         alter(
             request.groupId(),

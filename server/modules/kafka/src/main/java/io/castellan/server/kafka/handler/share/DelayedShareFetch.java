@@ -54,6 +54,7 @@ final class DelayedShareFetch {
   private @Nullable ShareFetchWaiter currentWaiter;
   private @Nullable DelayedFetchTrigger trigger;
   private @Nullable ScheduledFuture<?> timer;
+  private boolean hasWaited;
   private boolean closed;
 
   /**
@@ -113,6 +114,7 @@ final class DelayedShareFetch {
               || request.maxBytes() <= 0) {
             finish();
           } else {
+            sessionPartitions.forEach(key -> member.metrics(key).onShareFetch());
             tryComplete();
           }
         });
@@ -241,6 +243,9 @@ final class DelayedShareFetch {
 
   private void completeOrDelay() {
     if (responseBuilder.hasResults() || !mayWait()) {
+      if (hasWaited && !closed && !responseBuilder.hasResults()) {
+        member.partitions().stats().expiredShareFetches.increment();
+      }
       finish();
       return;
     }
@@ -257,6 +262,8 @@ final class DelayedShareFetch {
   private void delay(int missingBytes, ShareFetchWaiter waiter) {
     DelayedFetchTrigger newTrigger = new DelayedFetchTrigger(missingBytes, watches, waiter::wake);
     trigger = newTrigger;
+    hasWaited = true;
+    member.partitions().stats().shareFetches.increment();
     timer =
         context
             .eventLoop()
@@ -281,6 +288,7 @@ final class DelayedShareFetch {
     if (trigger != null) {
       trigger.cancel();
       trigger = null;
+      member.partitions().stats().shareFetches.decrement();
     }
     if (currentWaiter != null) {
       currentWaiter.cancel();

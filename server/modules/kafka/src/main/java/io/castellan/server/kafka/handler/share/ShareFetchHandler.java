@@ -13,6 +13,8 @@ import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.runtime.SharePartitionManager;
 import io.castellan.server.kafka.share.runtime.ShareSessionCache;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricRegistry;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -111,6 +113,16 @@ public final class ShareFetchHandler
     new DelayedShareFetch(
             member, withoutEntries(request), sessionResult.partitions(), responder, maxBytes)
         .start(acknowledgements);
+  }
+
+  @Override
+  public void declareMetrics(MetricRegistry metrics) {
+    sessions.declareMetrics(metrics);
+    metrics.counter(
+        new MBeanNamePrefix("kafka.server", "DelayedShareFetchMetrics")
+            .metric("ExpiresPerSec", "Share fetches whose wait ended without records"),
+        "requests",
+        partitions.stats().expiredShareFetches::sum);
   }
 
   /**

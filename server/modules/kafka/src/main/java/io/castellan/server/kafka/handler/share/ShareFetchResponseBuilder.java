@@ -83,12 +83,14 @@ final class ShareFetchResponseBuilder {
     return !results.isEmpty();
   }
 
-  /** Counts the bytes of each partition towards its topic's outgoing traffic. */
+  /** Counts the bytes of each partition towards its topic's outgoing traffic, or its error. */
   void recordMetrics(LocalPartitionLookup partitions) {
     for (PartitionResult result : results.values()) {
       LogSegmentSlice slice = result.fetchResult.slice();
       if (slice != null) {
         partitions.metrics(result.topic).onShareFetched(slice.sizeInBytes());
+      } else {
+        partitions.metrics(result.topic).onShareFetchFailed();
       }
     }
   }

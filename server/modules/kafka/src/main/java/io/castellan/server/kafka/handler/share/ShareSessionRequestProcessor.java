@@ -5,6 +5,7 @@ import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
 import io.castellan.server.kafka.handler.LocalPartitionLookup;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.BrokerTopicMetrics;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
@@ -89,6 +90,10 @@ final class ShareSessionRequestProcessor {
     return new ResolvedPartition(topic, found.error(), found.partition());
   }
 
+  BrokerTopicMetrics metrics(SharePartitionKey key) {
+    return partitions.metrics(partitions.topicName(true, "", key.topicId()));
+  }
+
   /** Opens a share session, which is closed at the latest when the connection closes. */
   ShareSessionCache.SessionResult beginSession(List<SharePartitionKey> requested) {
     Runnable previousHook = sessions.onDisconnect(groupId, memberId);
@@ -149,6 +154,7 @@ final class ShareSessionRequestProcessor {
                           Map<SharePartitionKey, AcknowledgeResult> byKey = new LinkedHashMap<>();
                           for (int i = 0; i < keys.size(); i++) {
                             byKey.put(keys.get(i), errors.get(i));
+                            metrics(keys.get(i)).onShareAcknowledged(errors.get(i).error());
                           }
                           done.accept(byKey);
                         }));

@@ -85,11 +85,7 @@ public final class CruiseControlReporter implements AutoCloseable {
             ? "localhost"
             : firstListener.getHostString();
     var client =
-        new BrokerClientConfig(
-            settings.clientId(),
-            MetricsTopic.TIMEOUT_MS,
-            MetricsTopic.TIMEOUT_MS,
-            MAX_RESPONSE_BYTES);
+        new BrokerClientConfig(settings.clientId(), settings.timeouts(), MAX_RESPONSE_BYTES);
     List<HostPort> servers =
         settings.servers().isEmpty()
             ? List.of(new HostPort(host, firstListener.getPort()))

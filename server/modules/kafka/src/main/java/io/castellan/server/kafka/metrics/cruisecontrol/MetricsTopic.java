@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * calls block, and throw {@link ClusterException}. Owned by one thread, but any may close it.
  */
 final class MetricsTopic implements AutoCloseable {
-  static final int TIMEOUT_MS = 10_000;
+  private static final int TIMEOUT_MS = 10_000;
 
   private static final Logger log = LoggerFactory.getLogger(MetricsTopic.class);
   private static final int RECORD_OVERHEAD_BYTES = 12;

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.share.partition;
 
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -51,6 +52,13 @@ public record AcknowledgementBatch(long firstOffset, long lastOffset, List<Byte>
   /** Returns whether the batch renews any acquisition lock. */
   public boolean renews() {
     return types.contains(RENEW);
+  }
+
+  /** Returns the number of records with an acknowledge type. */
+  public long count(byte type) {
+    return types.size() == 1
+        ? (types.get(0) == type ? lastOffset - firstOffset + 1 : 0)
+        : Collections.frequency(types, type);
   }
 
   /** Returns the acknowledge type of one offset. */

@@ -85,6 +85,10 @@ final class InFlightRecords {
     return count;
   }
 
+  int batchCount() {
+    return batches.size();
+  }
+
   /** Returns the batch that contains the offset, or else the next one, or null. */
   @Nullable InFlightBatch batchFrom(long offset) {
     Map.Entry<Long, InFlightBatch> entry = batches.ceilingEntry(offset);

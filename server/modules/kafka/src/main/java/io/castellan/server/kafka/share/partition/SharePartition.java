@@ -21,6 +21,14 @@ public final class SharePartition {
   private final DeadLetterWriteTracker deadLetters;
   private long nextLockExpiryMs = Long.MAX_VALUE;
   private boolean fenced;
+  private long expiredLocks;
+
+  /**
+   * What the metrics report.
+   *
+   * @param expiredLocks the records whose acquisition lock has expired since the state was loaded
+   */
+  public record Stats(long inFlightRecords, int inFlightBatches, long expiredLocks) {}
 
   /**
    * Restores a share partition from its persisted state.
@@ -237,16 +245,20 @@ public final class SharePartition {
     releaseMatching(delivery -> delivery.isAcquiredBy(memberId), nowMs);
   }
 
-  private void releaseMatching(java.util.function.Predicate<InFlightState> filter, long nowMs) {
+  /** Returns the number of records that it released. */
+  private long releaseMatching(java.util.function.Predicate<InFlightState> filter, long nowMs) {
     SharePartitionConfig currentConfig = config.get();
     List<SharePartitionStateBatch> released = new ArrayList<>();
+    long records = 0;
     for (OffsetRangeMap.Range<InFlightState> range : List.copyOf(window.all())) {
       if (filter.test(range.value())) {
+        records += range.size();
         released.add(startTransition(range, stateAfterRelease(range.value(), currentConfig)));
       }
     }
     stateWriteQueue.enqueueUnconditional(released);
     stateWriteQueue.send(nowMs);
+    return records;
   }
 
   /**
@@ -305,9 +317,14 @@ public final class SharePartition {
   public void onTime(long nowMs) {
     stateWriteQueue.onTime(nowMs);
     if (nextLockExpiryMs <= nowMs) {
-      releaseMatching(
-          delivery -> delivery.isAcquired() && delivery.lockedUntilMs() <= nowMs, nowMs);
+      expiredLocks +=
+          releaseMatching(
+              delivery -> delivery.isAcquired() && delivery.lockedUntilMs() <= nowMs, nowMs);
       nextLockExpiryMs = window.earliestLockExpiryMs();
     }
+  }
+
+  public Stats stats() {
+    return new Stats(window.size(), window.batchCount(), expiredLocks);
   }
 }

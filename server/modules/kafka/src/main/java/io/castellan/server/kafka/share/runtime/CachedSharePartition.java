@@ -13,6 +13,7 @@ import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -48,6 +49,7 @@ final class CachedSharePartition {
   private final ShareStatePersister persister;
   private final DeadLetterWriter deadLetters;
   private final Supplier<SharePartitionConfig> config;
+  private final SharePartitionMetrics metrics;
   private final Consumer<CachedSharePartition> onUnused;
   private final List<QueuedTask> waiting = new ArrayList<>();
   private final ArrayDeque<ShareFetchWaiter> fetchWaiters = new ArrayDeque<>();
@@ -55,6 +57,7 @@ final class CachedSharePartition {
   private @Nullable SharePartition sharePartition;
   private int leaderEpoch = -1;
   private boolean loading;
+  private long loadStartNanos;
 
   /**
    * Whether the share partition should be unloaded because its group has no more share sessions on
@@ -92,12 +95,14 @@ final class CachedSharePartition {
       ShareStatePersister persister,
       DeadLetterWriter deadLetters,
       Supplier<SharePartitionConfig> config,
+      SharePartitionMetrics metrics,
       Consumer<CachedSharePartition> onUnused) {
     this.key = key;
     this.lane = lane;
     this.persister = persister;
     this.deadLetters = deadLetters;
     this.config = config;
+    this.metrics = metrics;
     this.onUnused = onUnused;
   }
 
@@ -159,8 +164,22 @@ final class CachedSharePartition {
     }
   }
 
+  /** Returns what the metrics report, or null if the share partition is not loaded. */
+  SharePartitionMetrics.@Nullable Sample sample() {
+    if (sharePartition == null || partition == null) {
+      return null;
+    }
+    return new SharePartitionMetrics.Sample(
+        MetricLabels.of(
+            "group", key.groupId(),
+            "topic", partition.topicPartition().topic(),
+            "partition", Integer.toString(key.partition())),
+        sharePartition.stats());
+  }
+
   private void load(PartitionHandle handle, int epoch) {
     loading = true;
+    loadStartNanos = lane.clock().nanoTime();
     persister.read(
         key,
         epoch,
@@ -231,6 +250,7 @@ final class CachedSharePartition {
     sharePartition = fresh;
     partition = handle;
     leaderEpoch = epoch;
+    metrics.onLoaded(lane.clock().nanoTime() - loadStartNanos);
     if (needsStartOffset) {
       fresh.persistStartOffset(now());
     }

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.storage.StorageException;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +45,7 @@ public final class SharePartitionManager implements AutoCloseable {
    */
   private final Map<SharePartitionKey, CachedSharePartition> holders = new ConcurrentHashMap<>();
 
+  private final SharePartitionMetrics metrics = new SharePartitionMetrics();
   private final AtomicBoolean started = new AtomicBoolean();
 
   /**
@@ -88,6 +91,7 @@ public final class SharePartitionManager implements AutoCloseable {
                             persister,
                             deadLetters,
                             () -> configsByGroup.apply(key.groupId()),
+                            metrics,
                             holder -> holders.remove(key, holder)))));
   }
 
@@ -242,13 +246,20 @@ public final class SharePartitionManager implements AutoCloseable {
       String memberId,
       List<AcknowledgementBatch> batches,
       Consumer<ErrorCode> callback) {
+    Consumer<ErrorCode> counting =
+        error -> {
+          if (error == ErrorCode.NONE) {
+            metrics.onAcknowledged(batches);
+          }
+          callback.accept(error);
+        };
     withHolder(
         key,
         holder ->
             holder.run(
                 partition,
                 (sharePartition, handle, config, nowMs) ->
-                    sharePartition.acknowledge(memberId, batches, callback, nowMs),
+                    sharePartition.acknowledge(memberId, batches, counting, nowMs),
                 error -> callback.accept(toAcknowledgeError(error))));
   }
 
@@ -301,6 +312,29 @@ public final class SharePartitionManager implements AutoCloseable {
   /** Returns a group's current config. */
   public SharePartitionConfig config(String groupId) {
     return configsByGroup.apply(groupId);
+  }
+
+  public void declareMetrics(MetricRegistry registry) {
+    metrics.declare(registry);
+    registry.onRefresh(this::refreshMetrics);
+  }
+
+  private CompletableFuture<?> refreshMetrics() {
+    // Until their first use the lanes have no threads, and would never respond.
+    List<CompletableFuture<List<SharePartitionMetrics.Sample>>> byLane =
+        lanes.all().stream()
+            .filter(lane -> started.get())
+            .map(lane -> CompletableFuture.supplyAsync(() -> sample(lane), lane))
+            .toList();
+    return CompletableFuture.allOf(byLane.toArray(CompletableFuture<?>[]::new))
+        .thenRun(() -> metrics.update(byLane.stream().flatMap(each -> each.join().stream())));
+  }
+
+  private List<SharePartitionMetrics.Sample> sample(Lane owner) {
+    return holders.entrySet().stream()
+        .filter(entry -> lane(entry.getKey()).equals(owner))
+        .flatMap(entry -> Stream.ofNullable(entry.getValue().sample()))
+        .toList();
   }
 
   @Override

@@ -2,6 +2,8 @@ package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -9,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +35,7 @@ public final class ShareSessionCache {
   private final int maxSessions;
   private final long maxBytes;
   private final ConcurrentHashMap<SessionKey, Session> sessions = new ConcurrentHashMap<>();
+  private final LongAdder evictions = new LongAdder();
 
   private record SessionKey(String groupId, String memberId) {}
 
@@ -181,6 +185,7 @@ public final class ShareSessionCache {
             return session;
           }
           closed[0] = session;
+          evictions.increment();
           return null;
         });
     return closed[0] == null ? List.of() : closed[0].partitions;
@@ -203,5 +208,19 @@ public final class ShareSessionCache {
   /** Returns the number of open share sessions. */
   public int count() {
     return sessions.size();
+  }
+
+  public void declareMetrics(MetricRegistry registry) {
+    MBeanNamePrefix type = new MBeanNamePrefix("kafka.server", "ShareSessionCache");
+    registry.gauge(type.metric("ShareSessionsCount", "Open share sessions"), this::count);
+    registry.gauge(
+        type.metric("SharePartitionsCount", "Partitions in all share sessions"),
+        () -> sessions.values().stream().mapToLong(each -> each.partitions.size()).sum());
+    registry.counter(
+        type.metric(
+            "ShareSessionEvictionsPerSec",
+            "Share sessions that ended because their connection did"),
+        "evictions",
+        evictions::sum);
   }
 }

@@ -79,6 +79,12 @@ final class BrokerZkSessionStats {
         "syncconnects",
         connects::sum);
     registry.counter(
+        type.metric(
+            "ZooKeeperReadOnlyConnectsPerSec",
+            "Always 0, as in Apache Kafka, because a broker never asks for a read-only session"),
+        "readonlyconnects",
+        () -> 0);
+    registry.counter(
         type.metric("ZooKeeperDisconnectsPerSec", "Disconnects from ZooKeeper"),
         "disconnects",
         disconnects::sum);

@@ -8,6 +8,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.config.ConnectionTimeouts;
 import io.castellan.server.config.CruiseControlSettings;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
@@ -39,6 +40,7 @@ class MetricsTopicTest {
               List.of(),
               "",
               KafkaClientSecurityConfig.NONE,
+              ConnectionTimeouts.of(1, 1),
               Compression.NONE,
               100_000,
               false),

@@ -143,6 +143,7 @@ class SharePartitionTest {
     assertTrue(partition.onWritten(ErrorCode.NONE, nowMs));
 
     assertEquals(List.of(records(0, 9, 2)), acquire("b", 10, true));
+    assertEquals(new SharePartition.Stats(10, 1, 10), partition.stats());
   }
 
   @Test
