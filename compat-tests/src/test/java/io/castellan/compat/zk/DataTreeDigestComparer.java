@@ -9,11 +9,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Compares the data tree digests of several ZooKeeper servers. Since ZooKeeper 3.6, a server
- * records its digest after every 128th transaction.
- */
+/** Compares the data tree digests of several ZooKeeper servers. */
 final class DataTreeDigestComparer {
+  /** Since ZooKeeper 3.6, a server records its digest after every so many transactions. */
+  static final int INTERVAL = 128;
+
   private DataTreeDigestComparer() {}
 
   /**

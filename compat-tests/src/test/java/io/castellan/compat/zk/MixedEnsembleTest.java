@@ -93,7 +93,8 @@ class MixedEnsembleTest {
         ensemble.awaitLeader(leader);
         assertTrue(diffs >= 2, diffs + " DIFF syncs, too few");
         assertTrue(ensemble.metric(leader, "zk_snap_count") > snapshots);
-        load.awaitProgress(50);
+        // The new observer has a digest only for writes after its snapshot.
+        load.awaitProgress(DataTreeDigestComparer.INTERVAL + CLIENTS);
         load.stop();
         load.check();
         assertEquals(0, load.expirations());

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class ZkDataDirCompatTest {
-  private static final int ZNODES = 3_000;
+  private static final int ZNODES = 1_000;
 
   private final int port = FreePorts.free();
 

@@ -45,7 +45,9 @@ public enum FourLetterWord {
   /** Prints a summary of the watches. */
   WCHS("wchs"),
   /** The bytes that telnet sends for Ctrl-C, which make the server close the connection. */
-  TELNET_INTERRUPT("\u00ff\u00f4\u00ff\u00fd");
+  TELNET_INTERRUPT("\u00ff\u00f4\u00ff\u00fd"),
+  /** Castellan only: prints the voters to which the server cannot connect. */
+  LINK("link");
 
   private static final FourLetterWord[] WORDS = values();
 

@@ -306,6 +306,7 @@ class ZooKeeperServerTest {
             TestZkServer.start(directory, Map.of("4lw.commands.whitelist", "ruok, srvr"));
         RawZkClient ruok = server.rawClient();
         RawZkClient srvr = server.rawClient();
+        RawZkClient link = server.rawClient();
         RawZkClient dump = server.rawClient()) {
       ruok.sendBytes("ruok".getBytes(StandardCharsets.US_ASCII));
       assertEquals("imok", text(ruok));
@@ -313,6 +314,8 @@ class ZooKeeperServerTest {
       assertTrue(text(srvr).contains("\nMode: standalone\nNode count: 5\n"));
       dump.sendBytes("dump".getBytes(StandardCharsets.US_ASCII));
       assertEquals("dump is not executed because it is not in the whitelist.\n", text(dump));
+      link.sendBytes("link".getBytes(StandardCharsets.US_ASCII));
+      assertEquals("link is not executed because it is not in the whitelist.\n", text(link));
     }
   }
 

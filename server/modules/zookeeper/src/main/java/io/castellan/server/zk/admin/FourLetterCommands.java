@@ -92,6 +92,7 @@ public final class FourLetterCommands {
       case WCHC -> onLane(output, () -> WatchFormatter.bySession(clients));
       case WCHP -> onLane(output, () -> WatchFormatter.byPath(ensemble.watches()));
       case MNTR -> monitor(output);
+      case LINK -> context.lane().execute(() -> testLinks(output));
       case CRST ->
           onLane(
               output,
@@ -132,6 +133,15 @@ public final class FourLetterCommands {
       return "null";
     }
     return context.ensemble().isReadOnly() ? "ro" : "rw";
+  }
+
+  private void testLinks(Consumer<String> output) {
+    QuorumPeerMonitoringView peers = context.ensemble().peerView();
+    if (peers == null) {
+      output.accept("");
+    } else {
+      var unused = peers.testLinks().thenAccept(report -> output.accept(report.text()));
+    }
   }
 
   private void monitor(Consumer<String> output) {

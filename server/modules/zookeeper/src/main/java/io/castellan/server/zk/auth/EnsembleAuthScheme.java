@@ -24,7 +24,12 @@ public record EnsembleAuthScheme(Set<String> names) implements ZkAuthScheme {
   @Override
   public @Nullable List<Id> authenticate(byte @Nullable [] credentials, String ip) {
     String name = credentials == null ? "" : new String(credentials, StandardCharsets.UTF_8);
-    return names.isEmpty() || name.isEmpty() || names.contains(name) ? List.of() : null;
+    return !compares(credentials) || names.contains(name) ? List.of() : null;
+  }
+
+  /** Returns whether both the client and this ensemble have a name. */
+  public boolean compares(byte @Nullable [] credentials) {
+    return !names.isEmpty() && credentials != null && credentials.length > 0;
   }
 
   @Override

@@ -15,6 +15,7 @@ import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.server.zk.zab.ZabAction;
+import io.castellan.server.zk.zab.ZabLeaderRole;
 import io.castellan.server.zk.zab.ZabLookingRole;
 import io.castellan.server.zk.zab.ZabRole;
 import io.castellan.zk.protocol.KeeperError;
@@ -477,7 +478,11 @@ public final class ZkWritePipeline {
   private void apply(PreparedZkTxn prepared, long nowMs) {
     LoggedTxn txn = prepared.txn();
     List<ZnodeChange> changes = tree.commit(txn.header(), txn.txn(), prepared.result());
-    metrics.onApplied(changes.size(), nowMs - txn.header().timeMs());
+    long ageMs = nowMs - txn.header().timeMs();
+    metrics.onApplied(changes.size(), ageMs);
+    if (peerView != null && serving) {
+      peerView.metrics().onCommitLatency(ageMs, role instanceof ZabLeaderRole);
+    }
     for (int i = 0; i < changes.size(); i++) {
       ZnodeChange change = changes.get(i);
       recordMetrics(change);

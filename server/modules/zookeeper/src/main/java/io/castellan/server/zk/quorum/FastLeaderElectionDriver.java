@@ -1,10 +1,12 @@
 package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.Membership;
+import io.castellan.server.health.PeerReports;
 import io.castellan.server.health.StopRule;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.PortProbe;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
 import io.castellan.server.zk.store.TxnLogWitness.LostLog;
@@ -45,6 +47,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   private final FastLeaderElection election;
   private final DeadlineTimer timer;
   private final VoterPoll poll;
+  private final VoterLinks links;
   private boolean started;
   private boolean adopting;
   private boolean stopped;
@@ -92,10 +95,12 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
         new FastLeaderElectionTimeouts(
             FastLeaderElectionTimeouts.DEFAULT.finalizeWaitMs(),
             config.roles().firstResendMs(),
-            config.roles().lastResendMs());
+            config.roles().lastResendMs(),
+            config.timeouts().tickMs());
     this.election = new FastLeaderElection(config.serverId(), candidateState(), timeouts);
     this.timer = new DeadlineTimer(lane, election::deadlineMs, this::onDeadline);
     this.poll = new VoterPoll(lane, port::resend);
+    this.links = new VoterLinks(config.serverId(), new PortProbe(transport));
   }
 
   private FastLeaderElectionCandidate candidateState() {
@@ -182,12 +187,37 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     JointQuorumVerifier verifier = config.quorumConfig().quorumVerifier();
     List<Long> others =
         verifier.voters().stream().filter(id -> id != self && verifier.isVoter(self)).toList();
-    return poll.ask(others, leader(), quorumConfig.configText())
-        .thenApply(inSync -> StopRule.quorum(self, verifier.voters(), inSync, verifier::isQuorum));
+    long leader = leader();
+    return poll.ask(others, leader, quorumConfig.configText())
+        .thenApply(
+            found ->
+                StopRule.polled(
+                    self,
+                    leader,
+                    verifier.voters(),
+                    found.inSync(),
+                    found.silent(),
+                    verifier::isQuorum,
+                    found.reports()));
   }
 
-  private void answerPoll(long from) {
-    if (!stopped && !adopting) {
+  /** Tests this server's links to the voters. */
+  CompletableFuture<PeerReports> report() {
+    return links.report(config.quorumConfig().active(), leader());
+  }
+
+  private void answerPoll(long from, ElectionMessage question) {
+    if (VoterPoll.wantsReport(question) && pipeline.isServing() && !isLooking()) {
+      var unused =
+          report()
+              .thenAcceptAsync(
+                  found -> {
+                    if (pipeline.isServing() && !isLooking()) {
+                      port.sendOnce(from, VoterPoll.report(leader(), found));
+                    }
+                  },
+                  lane);
+    } else if (!stopped && !adopting) {
       port.send(
           from,
           pipeline.isServing() || isLooking()
@@ -205,7 +235,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     }
     if (VoterPoll.owns(message)) {
       if (message.state() == PeerState.LOOKING) {
-        answerPoll(from);
+        answerPoll(from, message);
       } else {
         poll.onAnswer(from, message);
       }

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
+import io.castellan.server.health.PeerReports;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
@@ -144,6 +145,11 @@ public final class QuorumPeer
   }
 
   @Override
+  public CompletableFuture<PeerReports> testLinks() {
+    return lifecycle.electionDriver().report();
+  }
+
+  @Override
   public long serverId() {
     return config.serverId();
   }
@@ -220,11 +226,13 @@ public final class QuorumPeer
   /** Passes a peer's message to the current role. Runs on the ensemble lane. */
   void onMessage(long connection, ZabMessage message) {
     metricsRecorder.onReceived(message);
+    long wallClockMs = lane.clock().wallClockMs();
+    // The proposals of a sync can be as old as the log.
+    if (message instanceof ZabMessage.Proposal proposal && pipeline.isServing()) {
+      metrics.onProposalLatency(wallClockMs - proposal.txn().header().timeMs());
+    }
     pipeline.execute(
-        pipeline
-            .role()
-            .onMessage(
-                connection, message, lane.clock().monotonicMs(), lane.clock().wallClockMs()));
+        pipeline.role().onMessage(connection, message, lane.clock().monotonicMs(), wallClockMs));
   }
 
   /** Reports a closed connection to the current role. Runs on the ensemble lane. */

@@ -1,6 +1,8 @@
 package io.castellan.server.zk.quorum;
 
+import io.castellan.server.health.PeerReports;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.net.PortProbe;
 import io.castellan.server.zk.zab.election.Vote;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.castellan.zk.protocol.quorum.PeerState;
@@ -23,10 +25,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Apache's servers answer FOLLOWING while they still sync with the leader. This server answers
  * with {@link #abstention} until it has.
+ *
+ * <p>The question's zxid, which other releases ignore, asks for a {@link #report} of the voter's
+ * links in place of its state. So only a server that knows reports ever gets one.
  */
 final class VoterPoll {
   private static final long ROUND = Long.MIN_VALUE;
-  private static final int TIMEOUT_MS = 2_000;
+  private static final long WANTS_REPORT = -2;
+  private static final int TIMEOUT_MS = PortProbe.TIMEOUT_MS + 1_000;
 
   /**
    * How long a voter that is in an election is not asked again. Apache's servers resend their votes
@@ -34,8 +40,21 @@ final class VoterPoll {
    */
   private static final int QUIET_MS = 5_000;
 
+  /**
+   * The outcome of a poll.
+   *
+   * @param inSync the voters that follow the leader, or are that leader
+   * @param silent those that were asked in vain
+   */
+  record Result(Set<Long> inSync, Set<Long> silent, PeerReports reports) {}
+
   private record Pending(
-      long leader, Set<Long> awaited, Set<Long> inSync, CompletableFuture<Set<Long>> result) {}
+      long leader,
+      Set<Long> awaited,
+      Set<Long> inSync,
+      Set<Long> silent,
+      List<PeerReports> reports,
+      CompletableFuture<Result> result) {}
 
   private final Lane lane;
   private final BiConsumer<Long, ElectionMessage> sender;
@@ -52,29 +71,38 @@ final class VoterPoll {
     return message.round() == ROUND;
   }
 
+  static boolean wantsReport(ElectionMessage question) {
+    return question.zxid() == WANTS_REPORT;
+  }
+
   static ElectionMessage abstention(String config) {
-    return message(PeerState.OBSERVING, config);
+    return message(PeerState.OBSERVING, Vote.NONE.leader(), Vote.NONE.zxid(), config);
   }
 
-  private static ElectionMessage message(PeerState state, String config) {
-    Vote none = Vote.NONE;
+  /** Returns the answer of a server that is in sync with a leader. No election counts it. */
+  static ElectionMessage report(long leader, PeerReports links) {
+    return message(PeerState.OBSERVING, leader, WANTS_REPORT, links.text());
+  }
+
+  private static ElectionMessage message(PeerState state, long leader, long zxid, String text) {
     return new ElectionMessage(
-        state,
-        none.leader(),
-        none.zxid(),
-        ROUND,
-        none.peerEpoch(),
-        ElectionMessage.VERSION,
-        config);
+        state, leader, zxid, ROUND, Vote.NONE.peerEpoch(), ElectionMessage.VERSION, text);
   }
 
-  /** Returns those of the other voters that follow a leader, or are that leader. */
-  CompletableFuture<Set<Long>> ask(Collection<Long> voters, long leader, String config) {
+  /** Asks the other voters whether they are in sync with a leader. */
+  CompletableFuture<Result> ask(Collection<Long> voters, long leader, String config) {
     Pending poll =
-        new Pending(leader, new HashSet<>(voters), new HashSet<>(), new CompletableFuture<>());
+        new Pending(
+            leader,
+            new HashSet<>(voters),
+            new HashSet<>(),
+            new HashSet<>(),
+            new ArrayList<>(),
+            new CompletableFuture<>());
     poll.awaited.removeAll(electing);
     pending.add(poll);
-    poll.awaited.forEach(voter -> sender.accept(voter, message(PeerState.LOOKING, config)));
+    ElectionMessage question = message(PeerState.LOOKING, Vote.NONE.leader(), WANTS_REPORT, config);
+    poll.awaited.forEach(voter -> sender.accept(voter, question));
     lane.schedule(poll.awaited.isEmpty() ? 0 : TIMEOUT_MS, () -> finish(poll));
     return poll.result;
   }
@@ -82,11 +110,16 @@ final class VoterPoll {
   /** Takes a server's notification, or null if the server cannot be reached. */
   void onAnswer(long from, @Nullable ElectionMessage answer) {
     for (Pending poll : List.copyOf(pending)) {
-      if (poll.awaited.remove(from) && answer != null) {
-        if (answer.state() == PeerState.LOOKING) {
+      if (poll.awaited.remove(from)) {
+        if (answer == null) {
+          poll.silent.add(from);
+        } else if (answer.state() == PeerState.LOOKING) {
           electing.add(from);
           lane.schedule(QUIET_MS, () -> electing.remove(from));
-        } else if (answer.state() != PeerState.OBSERVING && answer.leader() == poll.leader) {
+        } else if (answer.leader() == poll.leader && owns(answer)) {
+          poll.inSync.add(from);
+          poll.reports.add(PeerReports.parse(String.valueOf(answer.config())));
+        } else if (answer.leader() == poll.leader && answer.state() != PeerState.OBSERVING) {
           poll.inSync.add(from);
         }
       }
@@ -98,6 +131,7 @@ final class VoterPoll {
 
   private void finish(Pending poll) {
     pending.remove(poll);
-    poll.result.complete(poll.inSync);
+    poll.silent.addAll(poll.awaited);
+    poll.result.complete(new Result(poll.inSync, poll.silent, PeerReports.merge(poll.reports)));
   }
 }

@@ -3,6 +3,7 @@ package io.castellan.server.zk.request;
 import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.zk.audit.ZkAuditLogger;
+import io.castellan.server.zk.auth.EnsembleAuthScheme;
 import io.castellan.server.zk.auth.X509AuthScheme;
 import io.castellan.server.zk.auth.ZkAuthScheme;
 import io.castellan.server.zk.pipeline.ZkWriteCallback;
@@ -634,6 +635,9 @@ public final class ZkServerCnxn implements ServerSideZnodeWatcher {
   public boolean authenticate(String scheme, byte @Nullable [] credentials) {
     switch (identities.authenticate(scheme, credentials)) {
       case AUTHENTICATED -> {
+        if (clients.config().acls().schemes().find(scheme) instanceof EnsembleAuthScheme ensemble) {
+          clients.metrics().onEnsembleAccepted(ensemble.compares(credentials));
+        }
         countIdentities();
         return true;
       }

@@ -17,6 +17,8 @@ import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.zab.Zxid;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.txn.LoggedTxn;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -97,6 +99,7 @@ public final class ZkDataDirectories implements AutoCloseable {
       if (!dataLogDir.equals(dataDir)) {
         locks.add(DirectoryLock.acquire(dataLogDir, LOCK));
       }
+      fsyncMyId(dataDir.resolve("myid"));
       return new ZkDataDirectories(disk, clock, layout, locks, metrics);
     } catch (StorageException e) {
       locks.forEach(DirectoryLock::close);
@@ -125,6 +128,17 @@ public final class ZkDataDirectories implements AutoCloseable {
       witness.refuseLoss();
     }
     return tree.image();
+  }
+
+  /** It is often written just before the first start, and a power cut would leave it empty. */
+  private static void fsyncMyId(Path file) {
+    if (Files.isRegularFile(file)) {
+      try (FileChannel channel = FileChannel.open(file)) {
+        DurableFileOps.fsync(channel, true);
+      } catch (IOException e) {
+        log.debug("Cannot fsync myid, which may be mounted read-only file={}", file, e);
+      }
+    }
   }
 
   private static void requireExists(Path directory) {

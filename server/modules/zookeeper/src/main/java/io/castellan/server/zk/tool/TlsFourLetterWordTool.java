@@ -2,6 +2,7 @@ package io.castellan.server.zk.tool;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ZooTls;
+import io.castellan.server.net.Dialer;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -31,9 +32,11 @@ public final class TlsFourLetterWordTool {
     Map<String, String> properties = new TreeMap<>();
     System.getProperties()
         .forEach((key, value) -> properties.put(key.toString(), value.toString()));
+    String host = arguments.get(0);
+    int port = Integer.parseInt(arguments.get(1));
     try (Socket socket =
         TlsContext.open(ZooTls.ofClient(properties))
-            .socket(arguments.get(0), Integer.parseInt(arguments.get(1)))) {
+            .secure(Dialer.socket(host, port, TIMEOUT_MS), host, port)) {
       socket.setSoTimeout(TIMEOUT_MS);
       socket.getOutputStream().write(arguments.get(2).getBytes(StandardCharsets.US_ASCII));
       socket.getOutputStream().flush();

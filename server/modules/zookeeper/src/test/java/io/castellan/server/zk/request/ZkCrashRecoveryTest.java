@@ -170,6 +170,19 @@ class ZkCrashRecoveryTest {
     return new ZnodeTree(new DataTreeOptions(true, false, false));
   }
 
+  @Test
+  void aMyIdThatWasWrittenJustBeforeTheStartSurvivesAPowerCut() throws IOException {
+    FaultyDisk disk = FaultyDisk.over(newDirectory());
+    Files.writeString(disk.root().resolve("myid"), "2");
+    open(disk.root(), new ManualClock()).close();
+
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
+    replay.advanceTo(replay.end());
+    Path after = newDirectory();
+    replay.afterPowerLoss(after);
+    assertEquals("2", Files.readString(after.resolve("myid")));
+  }
+
   private static ZkDataDirectories open(Path directory, ManualClock clock) {
     ZooDisk disk =
         new ZooDisk(

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedZabServer implements SimulatedHost.Program {
   static final QuorumTimeouts TIMEOUTS = new QuorumTimeouts(200, 10, 5);
   private static final FastLeaderElectionTimeouts ELECTION_TIMEOUTS =
-      new FastLeaderElectionTimeouts(200, 200, 2000);
+      new FastLeaderElectionTimeouts(200, 200, 2000, 2000);
   private static final long NEVER = -1;
   private static final DataTreeOptions RULES = new DataTreeOptions(true, false, false);
 

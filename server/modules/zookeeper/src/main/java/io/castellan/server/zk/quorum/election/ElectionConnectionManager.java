@@ -166,6 +166,17 @@ public final class ElectionConnectionManager implements AutoCloseable {
   }
 
   /**
+   * Sends a response on the open connection, if there is one. It is not repeated on the next, which
+   * may be to another release. Called on the ensemble lane.
+   */
+  public void sendOnce(long to, ElectionMessage message) {
+    ChannelHandlerContext connection = connections.get(to);
+    if (connection != null && !stopped) {
+      write(connection, message);
+    }
+  }
+
+  /**
    * Resends an unanswered election notification. If an earlier resend also went unanswered for too
    * long, the connection is closed and reopened first. This avoids waiting minutes for TCP to
    * notice that the peer dropped the connection during a network outage. As in Apache ZooKeeper,

@@ -26,9 +26,6 @@ public final class FastLeaderElection {
   /** The deadline value when no timer is pending. */
   public static final long NO_DEADLINE = Long.MAX_VALUE;
 
-  /** Longer than the tick after which a leader notices that its followers are gone. */
-  private static final long LATER_LEADER_WAIT_MS = 5_000;
-
   private final long serverId;
   private final FastLeaderElectionTimeouts timeouts;
   private final ReceivedVotes roundVotes = new ReceivedVotes();
@@ -377,7 +374,7 @@ public final class FastLeaderElection {
         && laterLeaderUntilMs < 0) {
       // A quorum that elects an earlier epoch has lost data. This leader will soon step down, and
       // its vote then saves that data.
-      laterLeaderUntilMs = nowMs + LATER_LEADER_WAIT_MS;
+      laterLeaderUntilMs = nowMs + timeouts.laterLeaderWaitMs();
       laterEpoch = message.peerEpoch();
       finalizeAtMs = NO_DEADLINE;
       updateFinalizeDeadline(nowMs);

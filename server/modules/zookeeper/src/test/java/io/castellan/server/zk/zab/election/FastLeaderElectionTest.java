@@ -18,6 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests one server's election state machine message by message. Each server starts at epoch 0, zxid
@@ -204,22 +206,26 @@ class FastLeaderElectionTest {
     assertEquals(3, election.vote().leader());
   }
 
-  @Test
-  void serversWithOlderDataWaitForTheLeaderThatHasNotYetMissedThem() {
+  @ParameterizedTest
+  @ValueSource(longs = {2_000, 20_000})
+  void serversWithOlderDataWaitForTheLeaderThatHasNotYetMissedThem(long tickMs) {
     var current =
         new FastLeaderElectionCandidate(
             JointQuorumVerifier.of(majorityOf(3)), Zxid.first(2), 2, 0, 0, false, "config");
     var leader = new FastLeaderElection(1, current, FastLeaderElectionTimeouts.DEFAULT);
     leader.designateLeader(current, 1);
-    FastLeaderElection wiped = looking(2, 3);
+    var empty = candidateState(JointQuorumVerifier.of(majorityOf(3)));
+    var wiped =
+        new FastLeaderElection(2, empty, new FastLeaderElectionTimeouts(200, 200, 60_000, tickMs));
+    wiped.lookForLeader(empty, NOW_MS);
     wiped.onMessage(3, looking(3, 3).notificationTo(2).message(), NOW_MS);
     wiped.onMessage(1, leader.notificationTo(2).message(), NOW_MS);
 
-    assertNull(wiped.onTimer(NOW_MS + 2_000).result());
+    assertNull(wiped.onTimer(NOW_MS + tickMs).result());
 
-    leader.lookForLeader(current, NOW_MS + 2_000);
-    wiped.onMessage(1, leader.notificationTo(2).message(), NOW_MS + 2_000);
-    wiped.onTimer(NOW_MS + 2_000 + FastLeaderElectionTimeouts.DEFAULT.finalizeWaitMs());
+    leader.lookForLeader(current, NOW_MS + tickMs);
+    wiped.onMessage(1, leader.notificationTo(2).message(), NOW_MS + tickMs);
+    wiped.onTimer(NOW_MS + tickMs + FastLeaderElectionTimeouts.DEFAULT.finalizeWaitMs());
     assertEquals(PeerState.FOLLOWING, wiped.state());
     assertEquals(1, wiped.vote().leader());
   }

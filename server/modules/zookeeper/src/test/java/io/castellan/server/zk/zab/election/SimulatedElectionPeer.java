@@ -29,7 +29,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
    * before a test times out.
    */
   private static final FastLeaderElectionTimeouts TIMEOUTS =
-      new FastLeaderElectionTimeouts(200, 200, 2000);
+      new FastLeaderElectionTimeouts(200, 200, 2000, 2000);
 
   private final DiscreteEventSimulation simulation;
   private final JointQuorumVerifier quorumVerifier;
