@@ -76,7 +76,8 @@ public final class TxnOffsetCommitHandler
     boolean byId = context.version() >= IDS_SINCE;
     ClusterImage image = cluster.get();
     OffsetCommitBatch batch =
-        new OffsetCommitBatch(context, image, byId, request.groupId(), request.transactionalId());
+        new OffsetCommitBatch(
+            context, () -> image, byId, request.groupId(), request.transactionalId());
     long nowMs = clock.wallClockMs();
     for (TxnOffsetCommit.Request.Topic topic : request.topics()) {
       batch.addTopic(

@@ -7,6 +7,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 
 /**
  * Commits and aborts transactions in two phases (KIP-98). First the irrevocable PrepareCommit or
@@ -23,6 +24,7 @@ final class EndTxnProcessor {
   private static final RetryBackoff BACKOFF = new RetryBackoff(50, 5_000);
 
   private final TxnMarkerWriter markerWriter;
+  private final IntSupplier transactionVersion;
   private int coordinatorEpoch;
 
   /**
@@ -32,7 +34,8 @@ final class EndTxnProcessor {
    */
   private long wakeAtMs = Long.MAX_VALUE;
 
-  EndTxnProcessor(TxnMarkerWriter markerWriter) {
+  EndTxnProcessor(TxnMarkerWriter markerWriter, IntSupplier transactionVersion) {
+    this.transactionVersion = transactionVersion;
     this.markerWriter = markerWriter;
   }
 
@@ -96,7 +99,6 @@ final class EndTxnProcessor {
         prepared,
         (error, laterMs, next) -> {
           if (error == ErrorCode.NONE && request.bumpsEpoch()) {
-            entry.lastProducerId = request.producer().producerId();
             entry.lastEpoch = request.producer().epoch();
           }
           next.respond(
@@ -108,27 +110,60 @@ final class EndTxnProcessor {
         out);
   }
 
-  /** Aborts an open transaction and fences its producer. */
-  void fence(
+  /** Returns whether {@link #abort} needs a spare producer id for this transaction. */
+  boolean needsProducerId(TransactionMetadata open) {
+    return abortsWithV2(open) && TransactionMetadata.isEpochExhausted(open.epoch());
+  }
+
+  private boolean abortsWithV2(TransactionMetadata open) {
+    return open.epochBump().bumpsEpoch()
+        || transactionVersion.getAsInt() >= TxnMarkers.TRANSACTION_V2;
+  }
+
+  /**
+   * Aborts an open transaction that has timed out, or whose id another producer claims.
+   *
+   * <p>With transaction V2 this is the abort that the producer would have made (KIP-890). Its
+   * writes and its commit fail, but its own abort counts as a retry and returns the next epoch. A
+   * successor bumps the epoch once more, which fences it for good. With V1 it is fenced at once.
+   */
+  void abort(
       TxnCacheEntry entry,
+      TransactionMetadata open,
+      long spareProducerId,
       TxnCacheEntry.WriteCallback onPrepared,
       long nowMs,
       CoordinatorResult out) {
-    TransactionMetadata current = entry.current;
-    if (current == null || current.state() != KafkaTransactionState.ONGOING) {
-      throw new IllegalStateException(
-          "Cannot fence transactional id " + entry.id + " because it has no ongoing transaction");
+    if (!abortsWithV2(open)) {
+      fence(entry, open, onPrepared, nowMs, out);
+      return;
     }
+    TransactionMetadata prepared = open.prepareEndWithEpochBump(false, spareProducerId, nowMs);
+    prepare(entry, prepared, settingLastEpoch(entry, open.epoch(), onPrepared), out);
+  }
+
+  /** Aborts an open transaction, so that its producer cannot continue. */
+  void fence(
+      TxnCacheEntry entry,
+      TransactionMetadata open,
+      TxnCacheEntry.WriteCallback onPrepared,
+      long nowMs,
+      CoordinatorResult out) {
     prepare(
         entry,
-        current.prepareFence(nowMs),
-        (error, laterMs, next) -> {
-          if (error == ErrorCode.NONE) {
-            entry.lastEpoch = RecordBatch.NO_PRODUCER_EPOCH;
-          }
-          onPrepared.onWritten(error, laterMs, next);
-        },
+        open.prepareFence(nowMs),
+        settingLastEpoch(entry, RecordBatch.NO_PRODUCER_EPOCH, onPrepared),
         out);
+  }
+
+  private static TxnCacheEntry.WriteCallback settingLastEpoch(
+      TxnCacheEntry entry, short epoch, TxnCacheEntry.WriteCallback then) {
+    return (error, nowMs, next) -> {
+      if (error == ErrorCode.NONE) {
+        entry.lastEpoch = epoch;
+      }
+      then.onWritten(error, nowMs, next);
+    };
   }
 
   private void prepare(
@@ -156,8 +191,9 @@ final class EndTxnProcessor {
     entry.partitionsAwaitingMarker.clear();
     entry.partitionsAwaitingMarker.addAll(prepared.partitions());
     entry.failures = 0;
+    entry.completingSinceMs = nowMs;
     if (entry.partitionsAwaitingMarker.isEmpty()) {
-      complete(entry, prepared, nowMs, out);
+      complete(entry, prepared, out);
     } else {
       sendMarkers(entry, prepared, out);
     }
@@ -208,17 +244,16 @@ final class EndTxnProcessor {
       }
     }
     if (entry.partitionsAwaitingMarker.isEmpty()) {
-      complete(entry, current, nowMs, out);
+      complete(entry, current, out);
     } else if (failed) {
       scheduleRetry(entry, nowMs);
     }
   }
 
-  private void complete(
-      TxnCacheEntry entry, TransactionMetadata prepared, long nowMs, CoordinatorResult out) {
+  private void complete(TxnCacheEntry entry, TransactionMetadata prepared, CoordinatorResult out) {
     entry.retryAtMs = Long.MAX_VALUE;
     entry.write(
-        prepared.complete(nowMs),
+        prepared.complete(entry.completingSinceMs),
         out,
         (error, laterMs, next) -> {
           if (error != ErrorCode.NONE) {
@@ -251,7 +286,7 @@ final class EndTxnProcessor {
       TransactionMetadata prepared = entry.current;
       if (entry.retryAtMs <= nowMs && prepared != null && !entry.writing) {
         if (entry.partitionsAwaitingMarker.isEmpty()) {
-          complete(entry, prepared, nowMs, out);
+          complete(entry, prepared, out);
         } else {
           sendMarkers(entry, prepared, out);
         }

@@ -51,9 +51,9 @@ final class InitProducerIdProcessor {
       return;
     }
     TransactionMetadata current = entry.current;
-    if (entry.writing || current == null || current.state().isPrepared()) {
+    if (entry.isBusy() || current == null) {
       defer(request, entry, callback, deadlineMs, nowMs, out);
-    } else if (request.hasProducerId() && !isValidProducerId(request, entry, current)) {
+    } else if (request.hasProducerId() && !isValidProducerId(request, current)) {
       out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
     } else if (current.state() == KafkaTransactionState.ONGOING) {
       if (request.hasProducerId() && request.epoch() != current.epoch()) {
@@ -62,14 +62,27 @@ final class InitProducerIdProcessor {
         out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
         return;
       }
+      if (endTxnProcessor.needsProducerId(current) && request.spareProducerId() < 0) {
+        out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
+        return;
+      }
       // Abort the open transaction with a bumped epoch, which fences the old producer. After the
       // abort, the epoch is bumped a second time for the producer that sent this InitProducerId
       // request.
-      endTxnProcessor.fence(
+      endTxnProcessor.abort(
           entry,
+          current,
+          request.spareProducerId(),
           (error, laterMs, next) -> {
             if (error == ErrorCode.NONE) {
-              defer(request, entry, callback, deadlineMs, laterMs, next);
+              // The abort may have used the spare id.
+              defer(
+                  request.withSpareProducerId(RecordBatch.NO_PRODUCER_ID),
+                  entry,
+                  callback,
+                  deadlineMs,
+                  laterMs,
+                  next);
             } else {
               next.respond(callback, ProducerIdAndEpochResult.forError(error));
             }
@@ -134,9 +147,9 @@ final class InitProducerIdProcessor {
    * Such a request is a retry of the one that was given the current id.
    */
   private static boolean isValidProducerId(
-      InitProducerIdParams request, TxnCacheEntry entry, TransactionMetadata current) {
+      InitProducerIdParams request, TransactionMetadata current) {
     return request.producerId() == current.producerId()
-        || (request.producerId() == entry.lastProducerId
+        || (request.producerId() == current.epochBump().previousProducerId()
             && TransactionMetadata.isEpochExhausted(request.epoch()));
   }
 
@@ -148,26 +161,21 @@ final class InitProducerIdProcessor {
       long nowMs,
       CoordinatorResult out) {
     boolean isCurrent = !request.hasProducerId() || request.epoch() == current.epoch();
-    if (!isCurrent) {
-      // An InitProducerId request with the previous epoch is a retry after a lost response, so
-      // return the current epoch. Any other stale epoch gets PRODUCER_FENCED.
-      out.respond(
-          callback,
-          request.epoch() == entry.lastEpoch
-              ? ProducerIdAndEpochResult.of(current)
-              : ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
+    // The previous epoch comes with a retry after a lost response, or after an abort by the
+    // coordinator. It gets the current epoch.
+    if (!isCurrent && request.epoch() != entry.lastEpoch) {
+      out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.PRODUCER_FENCED));
       return;
     }
-    boolean exhausted = TransactionMetadata.isEpochExhausted(current.epoch());
+    boolean exhausted = isCurrent && TransactionMetadata.isEpochExhausted(current.epoch());
     if (exhausted && request.spareProducerId() < 0) {
       out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
       return;
     }
     TransactionMetadata next =
-        TransactionMetadata.empty(
-            entry.id,
+        current.initialize(
             exhausted ? request.spareProducerId() : current.producerId(),
-            exhausted ? 0 : (short) (current.epoch() + 1),
+            exhausted ? 0 : (short) (current.epoch() + (isCurrent ? 1 : 0)),
             request.timeoutMs(),
             nowMs);
     entry.write(
@@ -175,9 +183,7 @@ final class InitProducerIdProcessor {
         out,
         (error, laterMs, later) -> {
           if (error == ErrorCode.NONE) {
-            entry.lastProducerId = current.producerId();
-            entry.lastEpoch =
-                request.hasProducerId() ? current.epoch() : RecordBatch.NO_PRODUCER_EPOCH;
+            entry.lastEpoch = request.epoch();
           }
           later.respond(callback, resultOf(error, next));
         });

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,28 +42,40 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   /**
    * Creates a transaction coordinator shard with no transactional ids.
    *
-   * @param useV1Records whether to write version 1 of the {@code __transaction_state} record
-   *     format, which all brokers can read once {@code transaction.version} is enabled
+   * @param producerIdRequests gets a transactional id whose timeout needs a new producer id, and
+   *     passes one to {@link #onProducerId}. If it does not, the next check asks again
+   * @param transactionVersion the finalized level of {@code transaction.version}, or 0
    */
   public TransactionCoordinatorShard(
       TxnCoordinatorOptions options,
       TxnMarkerWriter markerWriter,
-      BooleanSupplier useV1Records,
+      Consumer<String> producerIdRequests,
+      IntSupplier transactionVersion,
       Scope scope,
       LoadGuard loadGuard) {
     this.account = scope.open(StateKind.TRANSACTIONAL_IDS);
     this.loadGuard = loadGuard;
-    this.useV1Records = useV1Records;
-    this.endTxnProcessor = new EndTxnProcessor(markerWriter);
+    this.useV1Records = () -> transactionVersion.getAsInt() > 0;
+    this.endTxnProcessor = new EndTxnProcessor(markerWriter, transactionVersion);
     this.initProcessor =
         new InitProducerIdProcessor(entries, endTxnProcessor, waiters, this::newEntry, account);
-    this.expiration = new TxnExpirationManager(entries, endTxnProcessor, waiters, options);
+    this.expiration =
+        new TxnExpirationManager(entries, endTxnProcessor, waiters, options, producerIdRequests);
   }
 
   /** Creates a shard without a limit on its memory. */
   public TransactionCoordinatorShard(
-      TxnCoordinatorOptions options, TxnMarkerWriter markerWriter, BooleanSupplier useV1Records) {
-    this(options, markerWriter, useV1Records, StateBudget.unlimited(), LoadGuard.NONE);
+      TxnCoordinatorOptions options,
+      TxnMarkerWriter markerWriter,
+      Consumer<String> producerIdRequests,
+      IntSupplier transactionVersion) {
+    this(
+        options,
+        markerWriter,
+        producerIdRequests,
+        transactionVersion,
+        StateBudget.unlimited(),
+        LoadGuard.NONE);
   }
 
   private TxnCacheEntry newEntry(String id) {
@@ -115,9 +128,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     TxnCacheEntry entry = entries.get(producer.transactionalId());
     ErrorCode rejection = validateProducer(entry, producer);
     TransactionMetadata current = entry == null ? null : entry.current;
-    if (rejection != ErrorCode.NONE || entry == null || current == null) {
-      out.respond(callback, rejection);
-    } else if (entry.writing || current.state().isPrepared()) {
+    if (entry != null && entry.isBusy()) {
+      // The producer is judged afterwards, because its id and epoch may be about to change.
       ConcurrentTxnRequestQueue.RetriableRequest retry =
           (retryDeadlineMs, laterMs, next) ->
               add(producer, partitions, bumpsEpoch, callback, retryDeadlineMs, laterMs, next);
@@ -126,6 +138,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
           new ConcurrentTxnRequestQueue.DeferredRequest(deadlineMs, retry, callback),
           nowMs,
           out);
+    } else if (rejection != ErrorCode.NONE || entry == null || current == null) {
+      out.respond(callback, rejection);
     } else if (current.state() == KafkaTransactionState.ONGOING
         && current.partitions().containsAll(partitions)) {
       out.respond(callback, ErrorCode.NONE);
@@ -154,6 +168,10 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     TxnProducer producer = request.producer();
     TxnCacheEntry entry = entries.get(producer.transactionalId());
     TransactionMetadata current = entry == null ? null : entry.current;
+    if (entry != null && request.bumpsEpoch() && entry.isBusy()) {
+      out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.CONCURRENT_TRANSACTIONS));
+      return;
+    }
     if (current != null && request.bumpsEpoch() && current.isEndTxnRetry(producer)) {
       out.respond(
           callback,
@@ -162,7 +180,10 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
               : ProducerIdAndEpochResult.forError(ErrorCode.INVALID_TXN_STATE));
       return;
     }
-    ErrorCode rejection = validateProducer(entry, producer);
+    ErrorCode rejection =
+        current != null && request.bumpsEpoch() && current.hasReplaced(producer)
+            ? ErrorCode.PRODUCER_FENCED
+            : validateProducer(entry, producer);
     if (rejection != ErrorCode.NONE || entry == null || current == null) {
       out.respond(callback, ProducerIdAndEpochResult.forError(rejection));
     } else if (entry.writing) {
@@ -195,12 +216,10 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   private static ErrorCode validateProducer(@Nullable TxnCacheEntry entry, TxnProducer producer) {
     TransactionMetadata current = entry == null ? null : entry.current;
-    if (current == null || producer.producerId() != current.clientProducerId()) {
+    if (current == null || producer.producerId() != current.producerId()) {
       return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
     }
-    return producer.epoch() == current.clientProducerEpoch()
-        ? ErrorCode.NONE
-        : ErrorCode.PRODUCER_FENCED;
+    return producer.epoch() == current.epoch() ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED;
   }
 
   /** Returns the metadata of a transactional id, or null if it is unknown. */
@@ -226,6 +245,15 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     TxnCacheEntry entry = entries.get(sent.transactionalId());
     if (entry != null) {
       endTxnProcessor.onMarkers(entry, sent, outcomes, nowMs, out);
+    }
+  }
+
+  /** Takes the unused producer id that was requested for a transactional id. */
+  public void onProducerId(
+      String transactionalId, long producerId, long nowMs, CoordinatorResult out) {
+    TxnCacheEntry entry = entries.get(transactionalId);
+    if (entry != null) {
+      expiration.abortIfTimedOut(entry, producerId, nowMs, out);
     }
   }
 

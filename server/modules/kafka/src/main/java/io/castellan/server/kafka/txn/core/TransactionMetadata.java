@@ -63,6 +63,24 @@ public record TransactionMetadata(
         TransactionV2ProducerIdState.NONE);
   }
 
+  /** Returns the state after InitProducerId. */
+  TransactionMetadata initialize(
+      long nextProducerId, short nextEpoch, int nextTimeoutMs, long nowMs) {
+    return new TransactionMetadata(
+        id,
+        nextProducerId,
+        nextEpoch,
+        nextTimeoutMs,
+        KafkaTransactionState.EMPTY,
+        Set.of(),
+        NO_TIMESTAMP,
+        nowMs,
+        new TransactionV2ProducerIdState(
+            epochBump.bumpsEpoch(),
+            nextProducerId == producerId ? RecordBatch.NO_PRODUCER_ID : producerId,
+            RecordBatch.NO_PRODUCER_ID));
+  }
+
   /**
    * Returns whether the producer epoch has reached its maximum, so that the next bump needs a new
    * producer id.
@@ -109,27 +127,26 @@ public record TransactionMetadata(
         isEpochExhausted(epoch)
             ? TransactionV2ProducerIdState.withNextProducerId(spareProducerId)
             : TransactionV2ProducerIdState.BUMP;
-    return prepareEnd(committed, (short) (epoch + 1), nextEpochBump, nowMs);
+    return prepareEnd(committed, bumpedEpoch(1), nextEpochBump, nowMs);
   }
 
   /**
-   * Prepares an abort by the coordinator. The markers carry a higher epoch, so that partitions
-   * reject further writes from the producer.
+   * Prepares an abort from which the producer cannot recover. The markers carry a higher epoch, so
+   * that partitions reject its further writes.
    *
-   * <p>In transaction V2, fencing bumps the epoch by two, whereas the producer's own EndTxn bumps
-   * it by one. A retried EndTxn therefore cannot mistake the coordinator's abort for its own
-   * result. No producer is given the fencing epoch.
-   *
-   * <p>The epoch is capped at {@code Short.MAX_VALUE}. This is still unambiguous, because an EndTxn
-   * that reaches this epoch also assigns a new producer id.
+   * <p>In transaction V2 this bumps the epoch by two, so that it does not pass for the producer's
+   * own abort. Where the epoch is capped, the difference is that the producer id stays.
    */
   TransactionMetadata prepareFence(long nowMs) {
-    int fencingEpoch = epoch + (epochBump.bumpsEpoch() ? 2 : 1);
     return prepareEnd(
         false,
-        (short) Math.min(fencingEpoch, Short.MAX_VALUE),
+        bumpedEpoch(epochBump.bumpsEpoch() ? 2 : 1),
         TransactionV2ProducerIdState.of(epochBump.bumpsEpoch()),
         nowMs);
+  }
+
+  private short bumpedEpoch(int by) {
+    return (short) Math.min(epoch + by, Short.MAX_VALUE);
   }
 
   private TransactionMetadata prepareEnd(
@@ -200,19 +217,29 @@ public record TransactionMetadata(
   }
 
   /**
-   * Returns whether an EndTxn request repeats one that this coordinator has already accepted. That
-   * is the case if the same producer's earlier EndTxn caused the current state and epoch. Returns
-   * false if the epoch was bumped by fencing (see {@link #prepareFence}), or if a newer producer
-   * has ended a V1 transaction.
+   * Returns whether a V2 EndTxn request is for the transaction that has just completed, whether the
+   * producer or the coordinator ended it.
+   *
+   * <p>A V1 transaction keeps its epoch, so the epoch before it is that of a fenced producer.
+   * Apache Kafka takes that for a retry, and gives the fenced producer its successor's epoch.
    */
   boolean isEndTxnRetry(TxnProducer producer) {
-    if (!epochBump.bumpsEpoch() || !(state.isPrepared() || state.isComplete())) {
+    if (!epochBump.bumpsEpoch() || !state.isComplete()) {
       return false;
     }
     if (producer.epoch() == MAX_PRODUCER_EPOCH) {
-      long replaced = epochBump.hasNextProducerId() ? producerId : epochBump.previousProducerId();
-      return producer.producerId() == replaced;
+      return hasReplaced(producer);
     }
     return producer.producerId() == producerId && producer.epoch() + 1 == epoch;
+  }
+
+  /**
+   * Returns whether the last state change gave a new id to this producer, whose epoch was
+   * exhausted.
+   */
+  boolean hasReplaced(TxnProducer producer) {
+    return epochBump.hasPreviousProducerId()
+        && producer.producerId() == epochBump.previousProducerId()
+        && producer.epoch() == MAX_PRODUCER_EPOCH;
   }
 }

@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
  * the producer epoch, and when the epoch is exhausted the producer gets a new producer id.
  *
  * @param bumpsEpoch whether the last state change used transaction V2
- * @param previousProducerId the producer id that was most recently replaced; -1 for none
+ * @param previousProducerId the producer id that the last state change replaced; -1 for none
  * @param nextProducerId the producer id that takes over when the transaction completes; -1 if it
  *     stays the same
  */

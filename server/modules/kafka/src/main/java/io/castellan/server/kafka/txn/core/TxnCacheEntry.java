@@ -36,20 +36,16 @@ final class TxnCacheEntry {
   boolean writing;
 
   /**
-   * The producer id before the last epoch bump by InitProducerId or EndTxn, used to recognize
-   * retries. As in Apache Kafka it is not persisted, so a retry that reaches a new coordinator is
-   * fenced.
-   */
-  long lastProducerId = RecordBatch.NO_PRODUCER_ID;
-
-  /**
-   * The producer epoch before the last epoch bump. Together with {@link #lastProducerId}, it
-   * identifies a retried request.
+   * The epoch that the producer had before the last bump, with which InitProducerId returns the
+   * current one. As in Apache Kafka it is not persisted, so a new coordinator fences that request.
    */
   short lastEpoch = RecordBatch.NO_PRODUCER_EPOCH;
 
   /** The partitions that have not yet acknowledged the transaction marker. */
   final Set<TopicPartition> partitionsAwaitingMarker = new HashSet<>();
+
+  /** When the markers were first sent. As in Apache Kafka, the id expires from that time on. */
+  long completingSinceMs;
 
   /** The number of failed attempts to complete the transaction. */
   int failures;
@@ -80,6 +76,11 @@ final class TxnCacheEntry {
     this.id = id;
     this.waiters = waiters;
     this.useV1Records = useV1Records;
+  }
+
+  /** Returns whether a state transition is being written, or a transaction is completing. */
+  boolean isBusy() {
+    return writing || (current != null && current.state().isPrepared());
   }
 
   static long heapBytes(String id) {

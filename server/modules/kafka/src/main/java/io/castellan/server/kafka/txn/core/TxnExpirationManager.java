@@ -1,11 +1,13 @@
 package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +26,7 @@ final class TxnExpirationManager {
   private final EndTxnProcessor endTxnProcessor;
   private final ConcurrentTxnRequestQueue waiters;
   private final TxnCoordinatorOptions options;
+  private final Consumer<String> producerIdRequests;
   private long timeoutCheckAtMs = Long.MAX_VALUE;
   private long expiryCheckAtMs = Long.MAX_VALUE;
 
@@ -31,7 +34,9 @@ final class TxnExpirationManager {
       Map<String, TxnCacheEntry> entries,
       EndTxnProcessor endTxnProcessor,
       ConcurrentTxnRequestQueue waiters,
-      TxnCoordinatorOptions options) {
+      TxnCoordinatorOptions options,
+      Consumer<String> producerIdRequests) {
+    this.producerIdRequests = producerIdRequests;
     this.entries = entries;
     this.endTxnProcessor = endTxnProcessor;
     this.waiters = waiters;
@@ -70,26 +75,35 @@ final class TxnExpirationManager {
   }
 
   private void abortTimedOut(long nowMs, CoordinatorResult out) {
-    boolean anyOpen = false;
     for (TxnCacheEntry entry : entries.values()) {
-      TransactionMetadata current = entry.current;
-      if (current == null || current.state() != KafkaTransactionState.ONGOING) {
-        continue;
-      }
-      anyOpen = true;
-      if (!entry.writing && current.startMs() + current.timeoutMs() < nowMs) {
-        log.info(
-            "Aborting a transaction that exceeded its producer's transaction.timeout.ms"
-                + " transactionalId={} producerId={} timeoutMs={}",
-            entry.id,
-            current.producerId(),
-            current.timeoutMs());
-        endTxnProcessor.fence(entry, (error, laterMs, next) -> {}, nowMs, out);
+      if (entry.current != null && entry.current.state() == KafkaTransactionState.ONGOING) {
+        timeoutCheckAtMs = nowMs + options.timeoutCheckMs();
+        abortIfTimedOut(entry, RecordBatch.NO_PRODUCER_ID, nowMs, out);
       }
     }
-    if (anyOpen) {
-      timeoutCheckAtMs = nowMs + options.timeoutCheckMs();
+  }
+
+  void abortIfTimedOut(
+      TxnCacheEntry entry, long spareProducerId, long nowMs, CoordinatorResult out) {
+    TransactionMetadata current = entry.current;
+    if (current == null
+        || current.state() != KafkaTransactionState.ONGOING
+        || entry.writing
+        || current.startMs() + current.timeoutMs() >= nowMs) {
+      return;
     }
+    if (spareProducerId < 0 && endTxnProcessor.needsProducerId(current)) {
+      out.respond(producerIdRequests, entry.id);
+      return;
+    }
+    log.info(
+        "Aborting a transaction that exceeded its producer's transaction.timeout.ms"
+            + " transactionalId={} producerId={} timeoutMs={}",
+        entry.id,
+        current.producerId(),
+        current.timeoutMs());
+    endTxnProcessor.abort(
+        entry, current, spareProducerId, (error, laterMs, next) -> {}, nowMs, out);
   }
 
   private void deleteExpiredIds(long nowMs, CoordinatorResult out) {
@@ -149,8 +163,9 @@ final class TxnExpirationManager {
   }
 
   /**
-   * Aborts the open transactions and fences their producers. Those of a two-phase commit (KIP-939),
-   * which Apache Kafka stores with the largest timeout, are for their external coordinator to end.
+   * Aborts the open transactions and fences their producers, which may hold the next epoch already.
+   * Those of a two-phase commit (KIP-939), which Apache Kafka stores with the largest timeout, are
+   * for their external coordinator to end.
    */
   void abortAll(long nowMs, CoordinatorResult out) {
     for (TxnCacheEntry entry : entries.values()) {
@@ -162,7 +177,7 @@ final class TxnExpirationManager {
             "Aborting a transaction whose latest state may have been lost in a crash transactionalId={} producerId={}",
             entry.id,
             current.producerId());
-        endTxnProcessor.fence(entry, (error, laterMs, next) -> {}, nowMs, out);
+        endTxnProcessor.fence(entry, current, (error, laterMs, next) -> {}, nowMs, out);
       }
     }
   }

@@ -38,7 +38,7 @@ class CorruptTransactionStateTopicTest {
     int replayed = 0;
     for (int seed = 0; seed < LOGS; seed++) {
       TransactionCoordinatorShard shard =
-          new TransactionCoordinatorShard(OPTIONS, sent::add, () -> true);
+          new TransactionCoordinatorShard(OPTIONS, sent::add, id -> {}, () -> 1);
       for (CoordinatorRecord record :
           CoordinatorLogCorruptor.corrupt(logs.get(seed % logs.size()), new Random(seed))) {
         byte[] value = record.value();

@@ -32,14 +32,23 @@ class TransactionCoordinatorShardTest {
   private static final short NO_EPOCH = -1;
 
   private final List<TxnMarkers> sent = new ArrayList<>();
-  private TransactionCoordinatorShard shard =
-      new TransactionCoordinatorShard(OPTIONS, sent::add, () -> true);
+  private TransactionCoordinatorShard shard = newShard();
 
   /** The last record appended to the log. */
   private @Nullable CoordinatorRecord lastRecord;
 
   private long nowMs = 1_000_000;
   private long nextProducerId = 70;
+
+  private TransactionCoordinatorShard newShard() {
+    return new TransactionCoordinatorShard(OPTIONS, sent::add, this::supplyProducerId, () -> 1);
+  }
+
+  private void supplyProducerId(String transactionalId) {
+    CoordinatorResult out = new CoordinatorResult();
+    shard.onProducerId(transactionalId, nextProducerId++, nowMs, out);
+    applyEffects(out);
+  }
 
   private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
@@ -111,7 +120,7 @@ class TransactionCoordinatorShardTest {
 
   private void failOver() {
     sent.clear();
-    shard = new TransactionCoordinatorShard(OPTIONS, sent::add, () -> true);
+    shard = newShard();
     load(Objects.requireNonNull(lastRecord));
   }
 
@@ -144,7 +153,9 @@ class TransactionCoordinatorShardTest {
   @Test
   void rotatesProducerIdWhenEpochIsExhausted() {
     store(TransactionMetadata.empty("x", 9, (short) 32_765, 3_000, nowMs));
-    assertEquals("9 32766", init(-1, NO_EPOCH));
+    assertEquals("9 32766", init(9, 32_765));
+    assertEquals("9 32766", init(9, 32_765), "a retry returns the last epoch");
+    assertEquals("PRODUCER_FENCED", init(9, 32_764));
     assertEquals("70 0", init(9, 32_766));
     assertEquals("70 0", init(9, 32_766), "a retry returns the same producer id");
     assertEquals(ErrorCode.INVALID_PRODUCER_ID_MAPPING, addPartition(9, 32_766));
@@ -168,8 +179,8 @@ class TransactionCoordinatorShardTest {
     assertTrue(sent.isEmpty());
     advanceTime(1_100);
     assertEquals(1, sent.get(0).epoch());
-    assertEquals(ErrorCode.PRODUCER_FENCED, addPartition(70, 0));
     writeMarkers();
+    assertEquals(ErrorCode.PRODUCER_FENCED, addPartition(70, 0));
     assertEquals(
         KafkaTransactionState.COMPLETE_ABORT,
         Objects.requireNonNull(shard.transaction("x")).state());
@@ -225,9 +236,9 @@ class TransactionCoordinatorShardTest {
     assertEquals(ErrorCode.NONE, addPartition(70, 0, true));
     assertEquals("70 1", end(70, 0, true));
     assertEquals(1, sent.get(0).epoch(), "the marker carries the bumped epoch");
-    assertEquals("70 1", end(70, 0, true), "retry while the markers are being written");
-    assertEquals("INVALID_TXN_STATE", end(70, 0, false), "cannot abort a committed transaction");
+    assertEquals("CONCURRENT_TRANSACTIONS", end(70, 0, true), "the markers are being written");
     writeMarkers();
+    assertEquals("INVALID_TXN_STATE", end(70, 0, false), "cannot abort a committed transaction");
     assertEquals("70 1", end(70, 0, true), "retry after the markers are written");
     failOver();
     assertEquals("70 1", end(70, 0, true), "retry at a new coordinator");
@@ -242,22 +253,62 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
-  void fencedProducerThatRetriesEndTxnGetsProducerFencedError() {
+  void producerAbortsItsTimedOutTransactionAndContinues() {
     assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0, true));
     advanceTime(5_000);
-    assertEquals("PRODUCER_FENCED", end(70, 0, false), "the transaction timed out");
+    writeMarkers();
+    assertEquals(ErrorCode.PRODUCER_FENCED, addPartition(70, 0, true));
+    assertEquals("INVALID_TXN_STATE", end(70, 0, true));
+    failOver();
+    assertEquals("70 1", end(70, 0, false));
+    assertEquals(ErrorCode.NONE, addPartition(70, 1, true));
+    assertEquals("70 2", end(70, 1, true));
+  }
+
+  @Test
+  void fencedProducerCannotAbortItsSuccessorsTransaction() {
+    assertEquals("70 0", init(-1, NO_EPOCH));
+    assertEquals("70 1", init(-1, NO_EPOCH));
+    assertEquals(ErrorCode.NONE, addPartition(70, 1));
+    assertEquals("PRODUCER_FENCED", init(70, 0));
+    assertEquals(List.of(), sent);
+  }
+
+  @Test
+  void producerContinuesIfItsFenceCouldNotBeWritten() {
+    assertEquals("70 0", init(-1, NO_EPOCH));
+    assertEquals(ErrorCode.NONE, addPartition(70, 0));
+    CoordinatorResult out = new CoordinatorResult();
+    shard.initProducerId(
+        new InitProducerIdParams("x", 3_000, -1, NO_EPOCH, -1), result -> {}, nowMs, out);
+    out.appends()
+        .get(0)
+        .whenCommitted()
+        .onCommitted(ErrorCode.NOT_ENOUGH_REPLICAS, nowMs, new CoordinatorResult());
+    assertEquals(ErrorCode.NONE, addPartition(70, 0));
+  }
+
+  @Test
+  void producerIsFencedAfterALostTail() {
+    assertEquals("70 0", init(-1, NO_EPOCH));
+    assertEquals(ErrorCode.NONE, addPartition(70, 0, true));
+    CoordinatorResult out = new CoordinatorResult();
+    shard.onTailLost(nowMs, out);
+    applyEffects(out);
     writeMarkers();
     assertEquals("PRODUCER_FENCED", end(70, 0, false));
-    failOver();
-    assertEquals("PRODUCER_FENCED", end(70, 0, false));
+    assertEquals(
+        ErrorCode.PRODUCER_FENCED, addPartition(70, 1, true), "its end may have been lost");
+  }
 
-    assertEquals("70 3", init(-1, NO_EPOCH));
+  @Test
+  void fencedProducerThatRetriesEndTxnGetsProducerFencedError() {
+    store(TransactionMetadata.empty("x", 70, (short) 3, 3_000, nowMs));
     assertEquals("70 4", init(-1, NO_EPOCH), "a successor that uses transaction V1");
     assertEquals(ErrorCode.NONE, addPartition(70, 4));
     assertEquals(
         "70 4", text(end(new EndTxnParams(new TxnProducer("x", 70, (short) 4), true, false))));
-    assertEquals("PRODUCER_FENCED", end(70, 3, true));
     writeMarkers();
     assertEquals("PRODUCER_FENCED", end(70, 3, true));
   }
@@ -270,10 +321,9 @@ class TransactionCoordinatorShardTest {
     assertEquals(9, sent.get(0).producerId());
     assertEquals(Short.MAX_VALUE, sent.get(0).epoch());
     failOver();
+    writeMarkers();
     assertEquals(
         "70 0", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, true), "retry at a new coordinator");
-    writeMarkers();
-    assertEquals("70 0", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, true));
     failOver();
     assertEquals("70 0", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, true));
     assertEquals(ErrorCode.NONE, addPartition(70, 0, true));
@@ -286,13 +336,12 @@ class TransactionCoordinatorShardTest {
     assertEquals(ErrorCode.NONE, addPartition(9, TransactionMetadata.MAX_PRODUCER_EPOCH, true));
     advanceTime(5_000);
     assertEquals(Short.MAX_VALUE, sent.get(0).epoch());
-    assertEquals("PRODUCER_FENCED", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, false));
     writeMarkers();
     assertEquals(
         KafkaTransactionState.COMPLETE_ABORT,
         Objects.requireNonNull(shard.transaction("x")).state());
-    assertEquals("PRODUCER_FENCED", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, false));
-    assertEquals("70 0", init(-1, NO_EPOCH));
+    assertEquals("70 0", end(9, TransactionMetadata.MAX_PRODUCER_EPOCH, false));
+    assertEquals("70 1", init(-1, NO_EPOCH));
   }
 
   @Test

@@ -53,8 +53,8 @@ final class TxnCoordinatorSimulator {
   private final Set<String> divergentIds = new HashSet<>();
 
   private final SimulatedOffsetCoordinator offsets = new SimulatedOffsetCoordinator();
-  private TransactionCoordinatorShard shard =
-      new TransactionCoordinatorShard(OPTIONS, markers::add, () -> true);
+  private TransactionCoordinatorShard shard = newShard();
+  private final int transactionVersion;
   private int coordinatorEpoch;
   private long nextProducerId = 100;
 
@@ -73,6 +73,7 @@ final class TxnCoordinatorSimulator {
       long seed, int partitionCount, List<String> ids, InjectedTxnCoordinatorBug injectedBug) {
     this.random = new Random(seed);
     this.injectedBug = injectedBug;
+    this.transactionVersion = 1 + (int) (seed % 2);
     for (String id : ids) {
       short epoch = (short) (TransactionMetadata.MAX_PRODUCER_EPOCH - random.nextInt(10));
       TransactionMetadata old = TransactionMetadata.empty(id, newProducerId(), epoch, 3_000, nowMs);
@@ -284,9 +285,18 @@ final class TxnCoordinatorSimulator {
     return fresh;
   }
 
+  private TransactionCoordinatorShard newShard() {
+    return new TransactionCoordinatorShard(
+        OPTIONS,
+        markers::add,
+        id ->
+            delayedRequests.add(
+                (loaded, now, out) -> loaded.onProducerId(id, newProducerId(), now, out)),
+        () -> transactionVersion);
+  }
+
   private TransactionCoordinatorShard replayed() {
-    TransactionCoordinatorShard fresh =
-        new TransactionCoordinatorShard(OPTIONS, markers::add, () -> true);
+    TransactionCoordinatorShard fresh = newShard();
     for (CoordinatorRecord record : log.values()) {
       byte[] value = record.value();
       fresh.replay(
