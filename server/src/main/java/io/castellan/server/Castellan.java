@@ -21,6 +21,7 @@ import io.castellan.server.startup.SideDoors;
 import io.castellan.server.startup.StatusFile;
 import io.castellan.server.startup.VolumeCheck;
 import io.castellan.server.storage.StorageException;
+import io.castellan.server.strimzi.StrimziPod;
 import io.castellan.server.tool.inspect.InspectCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -170,6 +171,17 @@ public final class Castellan {
     long startNanos = System.nanoTime();
     Map<String, String> properties = LogSetup.systemProperties();
     LogSetup.apply(properties, System.getenv(), commandLine.serverProperties() != null);
+    NodeHealth health = new NodeHealth();
+    if (Boolean.getBoolean(StrimziPod.PROPERTY)) {
+      StrimziPod pod = StrimziPod.inImage();
+      ServerConfig config = pod.prepare(System.getenv(), properties);
+      try {
+        var unused = pod.startAgent(config, health); // It ends with the process.
+      } catch (IOException e) {
+        throw new StartException(e);
+      }
+      return start(config, null, health, startNanos);
+    }
     EnvVarConfigLoader fromEnv =
         commandLine.fromEnv()
             ? EnvVarConfigLoader.load(commandLine, System.getenv(), properties)
@@ -178,7 +190,7 @@ public final class Castellan {
         fromEnv == null
             ? ServerConfig.load(commandLine, System.getenv(), properties)
             : fromEnv.config();
-    return start(config, fromEnv, startNanos);
+    return start(config, fromEnv, health, startNanos);
   }
 
   /** Starts a server that has only an AMQP side, which these variables configure. */
@@ -188,11 +200,13 @@ public final class Castellan {
     return start(
         new ServerConfig(null, null, null, List.of()).withAmqp(AmqpConfig.load(variables)),
         null,
+        new NodeHealth(),
         startNanos);
   }
 
   private static @Nullable Node start(
-      ServerConfig config, @Nullable EnvVarConfigLoader fromEnv, long startNanos) throws Exception {
+      ServerConfig config, @Nullable EnvVarConfigLoader fromEnv, NodeHealth health, long startNanos)
+      throws Exception {
     ZooEnsemble ensemble = config.zooKeeper() == null ? null : config.zooKeeper().ensemble();
     Logging.identify(
         config.zooKeeper() == null || config.broker() != null,
@@ -229,7 +243,6 @@ public final class Castellan {
     Runtime.getRuntime()
         .addShutdownHook(
             new Thread(() -> shutDown(log, config, interrupt, started), "castellan-shutdown-hook"));
-    NodeHealth health = new NodeHealth();
     Path ready = readyFile();
     String statusPath = System.getProperty(STATUS_FILE_PROPERTY);
     // The script that starts a daemon deletes the ready file, so no probe could read the status.

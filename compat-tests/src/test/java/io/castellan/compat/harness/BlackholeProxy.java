@@ -37,6 +37,7 @@ public final class BlackholeProxy implements AutoCloseable {
   private final Supplier<TrafficListener> trafficListeners;
   private final ServerSocket listener;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private final Set<Socket> forgotten = ConcurrentHashMap.newKeySet();
   private volatile boolean dropRequests;
   private volatile boolean dropResponses;
 
@@ -78,6 +79,16 @@ public final class BlackholeProxy implements AutoCloseable {
    */
   public void dropResponses() {
     dropResponses = true;
+  }
+
+  /** Silences the connections that are open now, as a firewall does. New ones work. */
+  public void forgetConnections() {
+    forgotten.addAll(sockets);
+  }
+
+  /** Refuses connections from now on, as a new firewall rule does. The open ones go on. */
+  public void refuseNewConnections() throws IOException {
+    listener.close();
   }
 
   /** Stops dropping traffic. Existing connections may have lost data, so they are closed. */
@@ -142,7 +153,7 @@ public final class BlackholeProxy implements AutoCloseable {
       for (int read = from.getInputStream().read(buffer);
           read >= 0;
           read = from.getInputStream().read(buffer)) {
-        if (!isDropping.getAsBoolean()) {
+        if (!isDropping.getAsBoolean() && !forgotten.contains(from)) {
           trafficListener.onBytes(buffer, read);
           to.getOutputStream().write(buffer, 0, read);
         }
@@ -150,7 +161,7 @@ public final class BlackholeProxy implements AutoCloseable {
     } catch (IOException reset) {
       // A connection reset is handled like the end of the stream.
     }
-    if (!dropRequests && !dropResponses) {
+    if (!dropRequests && !dropResponses && !forgotten.contains(from)) {
       close(from);
       close(to);
     }

@@ -27,6 +27,8 @@ class DynamicConfigKeysParityTest {
         updateModes(
             ApacheRelease.KAFKA_4_4_0, "org.apache.kafka.server.config.DynamicBrokerConfig"));
     assertTrue(apache.size() > 80, apache::toString);
+    // Under Apache Kafka, Strimzi's reporter registers this key itself.
+    apache.put("prometheus.metrics.reporter.allowlist", "cluster-wide");
 
     List<String> names = new ArrayList<>(ConfigTable.broker().names());
     names.addAll(apache.keySet());

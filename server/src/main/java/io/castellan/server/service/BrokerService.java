@@ -15,6 +15,7 @@ import io.castellan.server.kafka.zk.membership.MisparsedZkChrootDetector;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.startup.ServerConfig;
@@ -81,6 +82,7 @@ public final class BrokerService implements Service {
   private volatile @Nullable BrokerSupervisor supervisor;
   private volatile @Nullable KafkaBroker unsupervised;
   private volatile @Nullable Dependent dependent;
+  private volatile @Nullable ServerMetricsReader kraftMetrics;
 
   /**
    * Creates the service of a node that has a broker config.
@@ -141,7 +143,7 @@ public final class BrokerService implements Service {
       return KafkaBroker.start(
           config,
           KraftNode.connector(onLaneFailure),
-          Clock.SYSTEM,
+          metrics -> kraftMetrics = metrics,
           onLaneFailure,
           onAllLogDirsOffline);
     }
@@ -202,6 +204,11 @@ public final class BrokerService implements Service {
   /** Returns the broker, or null while it is starting or down. Any thread may call this. */
   public @Nullable KafkaBroker broker() {
     return supervisor != null ? supervisor.broker() : unsupervised;
+  }
+
+  /** Returns the metrics of a broker in KRaft mode, also while it starts; otherwise null. */
+  @Nullable ServerMetricsReader kraftMetrics() {
+    return kraftMetrics;
   }
 
   @Override

@@ -555,7 +555,7 @@ class ArchitectureTest {
                 .that(not(in("server.http")))
                 .and()
                 .haveNameNotMatching(
-                    ".*\\.(AdminServer|PrometheusEndpoint|ControlRoutes|SchemaRegistry|RegistryRequest"
+                    ".*\\.(AdminServer|PrometheusEndpoint|ControlRoutes|SchemaRegistry|RegistryRequest|StrimziAgent"
                         + "|Management(Handler|Request|Console)?|AmqpScrape"
                         + "|ClusterMounts|ConsoleServer|RequestWorkers|WebRequest)")
                 .should()

@@ -103,6 +103,7 @@ class SourceTreeHygieneTest {
                     && !file.endsWith("main/ZooKeeperTools.java")
                     && !file.endsWith("main/ConsoleMain.java")
                     && !file.endsWith("clienttools/ClientToolsMain.java")
+                    && !file.endsWith("strimzi/StrimziJvmOptions.java")
                     && !file.startsWith(ROOT.resolve("compat-tests"))));
   }
 

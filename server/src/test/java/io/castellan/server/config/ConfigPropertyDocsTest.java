@@ -32,7 +32,7 @@ class ConfigPropertyDocsTest {
         """);
     section(
         "server.properties",
-        "Dynamic keys can be changed with `kafka-configs.sh`, per broker or also cluster-wide.",
+        "Dynamic keys can be changed with `castellan config`, per broker or also cluster-wide.",
         ConfigTable.broker());
     section(
         "zoo.cfg",

@@ -102,6 +102,10 @@ class RegistryConfigTest {
       resource.extension.class=a.RuleSetResourceExtension,a.SchemaRegistrySecurityResourceExtension | | line 1: resource.extension.class: this access control
       rest.servlet.initializor.classes=a.B  | | line 1: rest.servlet.initializor.classes: this access control
       oauthbearer.jwks.endpoint.url=file:/k | | line 1: oauthbearer.jwks.endpoint.url: this access control
+      auth.ssl.principal.mapping.rules=RULE:^CN=(a)$/$1/ | | line 1: auth.ssl.principal.mapping.rules: this access control
+      confluent.schema.registry.auth.mechanism=JETTY_AUTH | | line 1: confluent.schema.registry.auth.mechanism: this access control
+      confluent.metadata.bootstrap.server.urls=http://m:1 | | line 1: confluent.metadata.bootstrap.server.urls: this access control
+      ssl.spire.enabled=true                | | line 1: ssl.spire.enabled: this access control
       metadata.encoder.secret=hunter2       | | line 1: metadata.encoder.secret: the registry cannot encrypt
       leader.eligibility=false              | | line 1: leader.eligibility: every node
       ssl.client.auth=true                  | | line 1: ssl.client.auth: client certificates need an https
@@ -219,6 +223,46 @@ class RegistryConfigTest {
     assertEquals(
         "The schema registry would use topic _s of k:1 (PLAINTEXT)",
         ConfigCheckCommand.run(alone, Map.of(), Map.of()).get(0));
+  }
+
+  @Test
+  void fileThatSpellsOutItsDefaultsIsAccepted() throws Exception {
+    Path keys = TestKeyStoreGenerator.make(directory.resolve("keys.p12"), "CN=sr", "ip:127.0.0.1");
+    String defaults =
+        """
+        auth.ssl.principal.mapping.rules=DEFAULT
+        confluent.schema.registry.auth.ssl.principal.mapping.rules=DEFAULT
+        confluent.schema.registry.auth.mechanism=SSL confluent.schema.registry.authorizer.class=
+        confluent.metadata.bootstrap.server.urls= confluent.metadata.server.urls.max.age.ms=600000
+        confluent.metadata.http.auth.credentials.provider=BASIC
+        confluent.metadata.basic.auth.credentials.provider=USER_INFO
+        confluent.metadata.ssl.endpoint.identification.algorithm=HTTPS
+        oauthbearer.sub.claim.name=sub oauthbearer.groups.claim.name=groups
+        oauthbearer.jwks.endpoint.refresh.ms=3600000 oauthbearer.clock.skew.seconds=30
+        authentication.method=NONE authentication.realm= authentication.roles=*
+        resource.extension.class= rest.servlet.initializor.classes= ssl.spire.enabled=false
+        leader.eligibility=true mode.mutability=true schema.compatibility.level=backward port=8081
+        ssl.client.auth=false ssl.client.authentication=NONE ssl.protocol=TLS ssl.provider=
+        ssl.truststore.type=JKS ssl.enabled.protocols= ssl.keymanager.algorithm=
+        kafkastore.security.protocol=PLAINTEXT kafkastore.sasl.mechanism=GSSAPI
+        kafkastore.ssl.protocol=TLS kafkastore.ssl.keystore.type=JKS kafkastore.connection.url=
+        kafkastore.topic.replication.factor=3 kafkastore.bootstrap.servers=k:1
+        """;
+    String https =
+        "listeners=https://127.0.0.1:1 ssl.keystore.location=%s ssl.keystore.password=%s"
+            .formatted(keys, TestKeyStoreGenerator.PASSWORD);
+    for (String listener : List.of("listeners=http://127.0.0.1:1", https)) {
+      ServerConfig inBroker = ServerConfig.load(files(defaults + listener, ""), Map.of(), Map.of());
+      assertEquals(1, port(inBroker));
+      assertFalse(
+          inBroker.warnings().toString().contains("line 1:"), inBroker.warnings()::toString);
+      var alone =
+          ServerCommandLineOptions.parse(
+              List.of("--standalone-registry", directory + "/schema-registry.properties"));
+      assertEquals(
+          "The schema registry would use topic _schemas of k:1 (PLAINTEXT)",
+          ConfigCheckCommand.run(alone, Map.of(), Map.of()).get(0));
+    }
   }
 
   @Test

@@ -149,6 +149,24 @@ class HandoverTest {
     Await.strictly("the deletion", () -> Files.notExists(root.resolve("2/logs/led-0")));
   }
 
+  @Test
+  void brokerIsNeededAsSoonAsTheOtherDisksAreFull() throws Exception {
+    start(Mode.KRAFT);
+    Await.strictly("a yes", () -> broker(1).health().canStop().get().isSafe());
+    disk(2).failWhen(DATA_WRITES, FaultyDisk.NO_SPACE);
+    disk(3).failWhen(DATA_WRITES, FaultyDisk.NO_SPACE);
+    var producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", bootstrap(), "acks", "1"),
+            new ByteArraySerializer(),
+            new ByteArraySerializer());
+    resources.add(producer).send(new ProducerRecord<>("led", new byte[1])).get();
+    Await.strictly(
+        "the faults", () -> !broker(2).faults().isEmpty() && !broker(3).faults().isEmpty());
+
+    assertEquals("needed", broker(1).health().canStop().get().code());
+  }
+
   private void assertReturns() throws Exception {
     Await.strictly("broker 1 outside the ISR", () -> !led().isr().contains(1));
     disk(1).heal();

@@ -416,7 +416,7 @@ class KraftBrokerTest {
                           ? view.apply(node.image())
                           : method.invoke(node, arguments));
           return new KraftBrokerLifecycle(
-              config, (MetadataSource) source, resources.startLane("controller"));
+              config, (MetadataSource) source, clients, resources.startLane("controller"));
         };
     return KafkaBroker.start(
         config(), connector, Clock.SYSTEM, (lane, cause) -> failures.add(cause), () -> {});

@@ -14,6 +14,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
@@ -49,7 +50,9 @@ public final class BrokerClient implements KafkaSender {
   private Runnable disconnectListener = () -> {};
   private volatile @Nullable ClientTraffic traffic;
   private boolean connecting;
+  private int timedOutAttempts;
   private boolean closed;
+  private String host = "";
   private volatile String peer = "an unknown address";
 
   /** What waits for the ApiVersions response, in order. */
@@ -160,6 +163,7 @@ public final class BrokerClient implements KafkaSender {
       Consumer<BrokerApiVersions> onVersions, Consumer<BrokerException> onFailure) {
     loop.execute(
         () -> {
+          closeIfSuspect();
           if (versions != null) {
             onVersions.accept(versions);
             return;
@@ -253,7 +257,19 @@ public final class BrokerClient implements KafkaSender {
         });
   }
 
+  /** Returns the host of the present connection. */
+  String host() {
+    return host;
+  }
+
+  private void closeIfSuspect() {
+    if (connection != null) {
+      connection.closeIfSuspect();
+    }
+  }
+
   private void onSend(PendingBrokerRequest<?> pending) {
+    closeIfSuspect();
     BrokerClientConnection current = connection;
     if (current != null) {
       current.renewIfDue();
@@ -281,7 +297,8 @@ public final class BrokerClient implements KafkaSender {
       failUnsent(Kind.NO_RESPONSE, String.valueOf(e.getMessage()));
       return;
     }
-    peer = broker.host() + ":" + broker.port();
+    host = broker.host();
+    peer = host + ":" + broker.port();
     connecting = true;
     InetSocketAddress address = InetSocketAddress.createUnresolved(broker.host(), broker.port());
     Bootstrap bootstrap =
@@ -290,7 +307,9 @@ public final class BrokerClient implements KafkaSender {
             .channel(transport.clientChannel())
             .option(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
             .option(ChannelOption.TCP_NODELAY, true)
-            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, config.connectTimeoutMs())
+            .option(ChannelOption.SO_KEEPALIVE, true)
+            .option(
+                ChannelOption.CONNECT_TIMEOUT_MILLIS, config.timeouts().connectMs(timedOutAttempts))
             .handler(
                 new ChannelInitializer<Channel>() {
                   @Override
@@ -311,6 +330,8 @@ public final class BrokerClient implements KafkaSender {
 
   private void onConnectCompleted(Future<Channel> connected) {
     connecting = false;
+    timedOutAttempts =
+        connected.cause() instanceof ConnectTimeoutException ? timedOutAttempts + 1 : 0;
     if (!connected.isSuccess()) {
       failUnsent(
           Dialer.isRefusal(connected.cause()) ? Kind.CONNECTION_REFUSED : Kind.UNREACHABLE,

@@ -45,6 +45,11 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
   private final ArrayDeque<PendingBrokerRequest<?>> inFlight = new ArrayDeque<>();
   private @Nullable ChannelHandlerContext context;
   private @Nullable ScheduledFuture<?> timeoutCheck;
+  private long tickNanos;
+
+  /** When the connection was opened, or the last response came. */
+  private long idleSinceNanos;
+
   private Session session = Session.VALID;
 
   /** Null if the session does not expire. */
@@ -76,13 +81,14 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
-    long tickNanos =
-        TimeUnit.MILLISECONDS.toNanos(Math.max(MIN_TICK_MS, config.requestTimeoutMs() / 4));
+    long shortestMs = Math.min(config.timeouts().requestMs(), config.timeouts().idleMs());
+    tickNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(MIN_TICK_MS, shortestMs / 4));
+    idleSinceNanos = System.nanoTime();
     // All connections tick together, so that thousands of idle ones wake their loop only once.
     long firstNanos = tickNanos - Math.floorMod(System.nanoTime(), tickNanos);
     timeoutCheck =
         ctx.executor()
-            .scheduleAtFixedRate(this::checkTimeout, firstNanos, tickNanos, TimeUnit.NANOSECONDS);
+            .scheduleAtFixedRate(() -> onTick(ctx), firstNanos, tickNanos, TimeUnit.NANOSECONDS);
   }
 
   /** Starts a SASL session, whose lifetime is 0 if it does not expire. */
@@ -151,6 +157,21 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     ctx.writeAndFlush(frame, ctx.voidPromise());
   }
 
+  /** Closes the connection if it is idle, and another one to its host has fallen silent since. */
+  void closeIfSuspect() {
+    if (inFlight.isEmpty()
+        && !isRenewing()
+        && SilentHosts.isSuspect(client.host(), idleSinceNanos)) {
+      closeIdle();
+    }
+  }
+
+  /** The client hears of it at once, so that it sends no request into the closing channel. */
+  private void closeIdle() {
+    close("was idle");
+    client.onClosed(this);
+  }
+
   void close(String reason) {
     closeReason = reason;
     if (context != null) {
@@ -177,6 +198,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     }
     inFlight.poll();
     oldestCorrelationId++;
+    idleSinceNanos = System.nanoTime();
     completeRequest(pending, frame);
     renewIfDrained();
   }
@@ -229,17 +251,37 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     }
   }
 
+  private void onTick(ChannelHandlerContext ctx) {
+    long leftNanos = nanosLeft();
+    if (leftNanos < tickNanos) {
+      // The next tick would be late.
+      var unused = ctx.executor().schedule(this::checkTimeout, leftNanos, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** Returns how much longer the broker may stay silent. */
+  private long nanosLeft() {
+    PendingBrokerRequest<?> oldest = inFlight.peek();
+    boolean idle = oldest == null && session != Session.RENEWING;
+    long limitMs = idle ? config.timeouts().idleMs() : config.timeouts().requestMs();
+    long sinceNanos =
+        oldest != null ? oldest.createdNanos() : idle ? idleSinceNanos : sessionStartNanos;
+    return TimeUnit.MILLISECONDS.toNanos(limitMs) - (System.nanoTime() - sinceNanos);
+  }
+
   private void checkTimeout() {
+    if (nanosLeft() > 0) {
+      return;
+    }
     PendingBrokerRequest<?> oldest = inFlight.peek();
     if (oldest != null) {
       long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.createdNanos());
-      if (waitedMs > config.requestTimeoutMs()) {
-        timeOut(oldest.api() + " for " + waitedMs + " ms");
-      }
-    } else if (session == Session.RENEWING
-        && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sessionStartNanos)
-            > config.requestTimeoutMs()) {
+      SilentHosts.onTimeout(client.host(), oldest.createdNanos());
+      timeOut(oldest.api() + " for " + waitedMs + " ms");
+    } else if (session == Session.RENEWING) {
       timeOut(ApiKey.SASL_AUTHENTICATE.toString());
+    } else {
+      closeIdle();
     }
   }
 

@@ -317,6 +317,11 @@ public final class ClusterClient implements AutoCloseable {
     }
   }
 
+  /** Returns a connection of its own to a broker that need not be live. The caller closes it. */
+  public KafkaSender connect(HostPort address, int brokerId) {
+    return connector.connect(address, brokerId);
+  }
+
   /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
   public static <T> T await(CompletableFuture<T> result) {
     try {

@@ -2,6 +2,8 @@ package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.schema.Api;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 
@@ -54,6 +56,21 @@ public record KafkaCall<R extends Record, T>(
    */
   public <U> KafkaCall<R, U> map(Function<T, U> next) {
     return new KafkaCall<>(responseType, minVersion, maxVersion, request, convert.andThen(next));
+  }
+
+  /**
+   * Returns a copy that fails unsent unless a condition holds. The event loop checks that once it
+   * has a connection, just before it writes.
+   */
+  public KafkaCall<R, T> onlyIf(BooleanSupplier condition) {
+    IntFunction<Record> checked =
+        version -> {
+          if (!condition.getAsBoolean()) {
+            throw new CancellationException("the request is no longer wanted");
+          }
+          return request.apply(version);
+        };
+    return new KafkaCall<>(responseType, minVersion, maxVersion, checked, convert);
   }
 
   public ApiKey api() {

@@ -87,6 +87,9 @@ public interface LogCluster {
   /** Returns false under {@code rabbitmq-server}, whose broker no Kafka client can reach. */
   boolean hasKafkaPort();
 
+  /** Returns after how long its clients give a request up. */
+  int requestTimeoutMs();
+
   /**
    * Returns the topics of which each broker has a replica, without some. It visits every partition.
    */

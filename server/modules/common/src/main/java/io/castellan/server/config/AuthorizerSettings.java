@@ -50,12 +50,13 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
     boolean kraftStyle = ServerPropertiesParser.isKraftStyle(settings);
     if (!SUPPORTED_CLASSES.contains(name) && !(kraftStyle && name.equals(KRAFT_CLASS))) {
       throw new ConfigException(
-          CLASS_KEY
-              + ": "
-              + name
-              + " is not supported. Castellan cannot load custom authorizers, and ignoring this one"
-              + " would allow all requests. Use "
-              + (kraftStyle ? KRAFT_CLASS : "kafka.security.authorizer.AclAuthorizer"));
+              CLASS_KEY
+                  + ": "
+                  + name
+                  + " is not supported. Castellan cannot load custom authorizers, and ignoring this one"
+                  + " would allow all requests. Use "
+                  + (kraftStyle ? KRAFT_CLASS : "kafka.security.authorizer.AclAuthorizer"))
+          .forPlugin(CLASS_KEY);
     }
     // Parse the authorizer's ZooKeeper config now, only to validate it, so that an invalid value is
     // reported before the broker connects.

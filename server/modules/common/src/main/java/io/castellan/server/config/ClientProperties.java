@@ -74,6 +74,7 @@ public record ClientProperties(
 
   public static ClientProperties of(Map<String, String> written, Map<String, String> environment) {
     Map<String, String> values = ConfigProviderResolver.resolve(written, environment);
+    ConnectionTimeouts.check(values);
     return new ClientProperties(written, values, KafkaClientSecurityConfig.of(values));
   }
 

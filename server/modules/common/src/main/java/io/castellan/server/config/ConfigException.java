@@ -11,18 +11,22 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  private final @Nullable String pluginKey;
+
   /** Creates an exception with a one-line message. */
   public ConfigException(String message) {
     super(message);
+    this.pluginKey = null;
   }
 
-  private ConfigException(String message, @Nullable Throwable cause) {
+  private ConfigException(String message, @Nullable Throwable cause, @Nullable String pluginKey) {
     super(message, cause);
+    this.pluginKey = pluginKey;
   }
 
   /** Creates an exception for a config that cannot be checked until a host name resolves. */
   public static ConfigException unresolved(String message, UnknownHostException cause) {
-    return new ConfigException(message, cause);
+    return new ConfigException(message, cause, null);
   }
 
   /** Returns whether the same config may be valid later, so that a supervisor should retry. */
@@ -32,7 +36,17 @@ public final class ConfigException extends RuntimeException {
 
   /** Returns the same failure with another message. */
   public ConfigException withMessage(String message) {
-    return new ConfigException(message, getCause());
+    return new ConfigException(message, getCause(), pluginKey);
+  }
+
+  /** Returns the same failure, as that of a key which names a plug-in that is not built in. */
+  ConfigException forPlugin(@Nullable String key) {
+    return new ConfigException(String.valueOf(getMessage()), getCause(), key);
+  }
+
+  /** Returns the key that names a plug-in which is not built in, or null for any other failure. */
+  public @Nullable String pluginKey() {
+    return pluginKey;
   }
 
   /**

@@ -73,6 +73,19 @@ public final class ConfluentRegistryKeys {
       Pattern.compile(
           "(?i:none|false)|([\\w.]+\\.(RuleSet|DekRegistry|SchemaExporter)ResourceExtension[\\s,]*+)++");
 
+  /** The defaults of those keys, as whole lines. Tools that generate the file write them out. */
+  private static final Pattern DEFAULTS =
+      Pattern.compile(
+          "auth\\.ssl\\.principal\\.mapping\\.rules=DEFAULT,?|confluent\\.schema\\.registry\\.auth\\.mechanism=(?i:SSL)");
+
+  /**
+   * Those of the keys that only tune a mechanism which another key turns on. Most have defaults.
+   */
+  private static final Pattern TUNING =
+      Pattern.compile(
+          ".+\\.(ms|seconds|claim\\.name|credentials\\.(provider|source)|socket\\.path)"
+              + "|confluent\\.metadata\\.(ssl\\..+|sasl\\..+|security\\.protocol)");
+
   private final Map<String, String> unread = new TreeMap<>();
   private final Map<String, Value> translated = new TreeMap<>();
   private final UnaryOperator<String> sourceOf;
@@ -244,8 +257,7 @@ public final class ConfluentRegistryKeys {
             throw new ConfigException(
                 sourceOf.apply(key)
                     + ": the registry cannot encrypt metadata, and would store sensitive properties as plain text. If no schema has any, remove this setting");
-          } else if (ACCESS_CONTROL.matcher(key).matches()
-              && !UNRESTRICTED.matcher(value).matches()) {
+          } else if (restrictsAccess(key, value)) {
             throw new ConfigException(
                 sourceOf.apply(key)
                     + ": this access control is not supported, and the registry would run without it. In a broker, the registry checks the"
@@ -261,13 +273,26 @@ public final class ConfluentRegistryKeys {
             throw new ConfigException(
                 sourceOf.apply(key)
                     + ": client certificates need an https:// listener. Add one, or remove this setting");
-          } else if (!NEEDLESS.matcher(key).matches() && !value.equalsIgnoreCase("none")) {
+          } else if (!NEEDLESS.matcher(key).matches()
+              && !value.equalsIgnoreCase("none")
+              && !isDefault(key, value)) {
             ignored.add(sourceOf.apply(key));
           }
         });
     if (!ignored.isEmpty()) {
       warn.accept(String.join(", ", ignored) + ": without effect on this schema registry");
     }
+  }
+
+  private static boolean restrictsAccess(String key, String value) {
+    return ACCESS_CONTROL.matcher(key).matches()
+        && !TUNING.matcher(key).matches()
+        && !UNRESTRICTED.matcher(value).matches()
+        && !isDefault(key, value);
+  }
+
+  private static boolean isDefault(String key, String value) {
+    return DEFAULTS.matcher(key + "=" + value).matches();
   }
 
   /** The broker's own keys win, but may not turn off TLS or client certificates. */

@@ -415,12 +415,19 @@ public record ConsoleConfig(
     return clientTls(amqpUrl(), "amqp.url", "");
   }
 
-  private @Nullable TlsSettings clientTls(@Nullable HttpUrl url, String urlKey, String prefix) {
+  /** Returns the entries of the command config. A pipe has been read already, and gives none. */
+  public Map<String, String> clientProperties() {
     String file = settings.getString(COMMAND_CONFIG);
-    if (url == null || !url.secure() || file == null || !Files.isRegularFile(Path.of(file))) {
+    return file == null || !Files.isRegularFile(Path.of(file))
+        ? Map.of()
+        : KafkaClientSecurityConfig.entries(Path.of(file));
+  }
+
+  private @Nullable TlsSettings clientTls(@Nullable HttpUrl url, String urlKey, String prefix) {
+    if (url == null || !url.secure()) {
       return null;
     }
-    Map<String, String> client = KafkaClientSecurityConfig.entries(Path.of(file));
+    Map<String, String> client = clientProperties();
     Map<String, String> keys = new TreeMap<>();
     client.forEach(
         (key, value) -> {

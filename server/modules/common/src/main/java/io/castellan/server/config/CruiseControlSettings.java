@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ public record CruiseControlSettings(
     List<HostPort> servers,
     String clientId,
     KafkaClientSecurityConfig security,
+    ConnectionTimeouts timeouts,
     Compression compression,
     int batchBytes,
     boolean kubernetesMode) {
@@ -71,7 +73,8 @@ public record CruiseControlSettings(
             .map(server -> HostPort.parse(serversKey, server.replaceFirst("^[\\w.%-]*://", ""), -1))
             .toList(),
         text(keys, CLIENT_PREFIX + "client.id", "CruiseControlMetricsReporter"),
-        security(keys),
+        readClient(keys, KafkaClientSecurityConfig::of),
+        readClient(keys, ConnectionTimeouts.of(10_000, 10_000)::with),
         compression,
         (int) number(keys, CLIENT_PREFIX + "batch.size", 800_000, 0, Integer.MAX_VALUE),
         flag(keys, CLIENT_PREFIX + "kubernetes.mode"));
@@ -91,7 +94,8 @@ public record CruiseControlSettings(
     return count == 0 ? -1 : count;
   }
 
-  private static KafkaClientSecurityConfig security(Map<String, String> keys) {
+  private static <T> T readClient(
+      Map<String, String> keys, Function<Map<String, String>, T> reader) {
     Map<String, String> client = new TreeMap<>();
     keys.forEach(
         (key, value) -> {
@@ -100,7 +104,7 @@ public record CruiseControlSettings(
           }
         });
     try {
-      return KafkaClientSecurityConfig.of(client);
+      return reader.apply(client);
     } catch (ConfigException e) {
       throw inClientKeys(e);
     }

@@ -90,6 +90,7 @@ public final class DynamicBrokerConfigKeys {
     effective.add("errors.deadletterqueue.auto.create.topics.enable");
     effective.add("errors.deadletterqueue.topic.name.prefix");
     effective.add("metric.reporters");
+    effective.add(StrimziReporterSettings.ALLOW_LIST);
     effective.add("num.replica.fetchers");
     effective.add(NETWORK_THREADS);
     // A dynamic update of these thread counts is accepted, and takes effect at the next startup.

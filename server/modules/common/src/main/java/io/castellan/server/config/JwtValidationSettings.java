@@ -100,17 +100,19 @@ public record JwtValidationSettings(
         && !handler.equals(UNSECURED_HANDLER)
         && !OAuthBearerConfigResolver.isApacheHandler(handler, SIGNED_HANDLER)) {
       throw error(
-          keys,
-          HANDLER,
-          "Castellan cannot load the plugin %s. To validate signed tokens, use %s and set %s"
-              .formatted(handler, APACHE_PACKAGE + SIGNED_HANDLER, JWKS_URL));
+              keys,
+              HANDLER,
+              "Castellan cannot load the plugin %s. To validate signed tokens, use %s and set %s"
+                  .formatted(handler, APACHE_PACKAGE + SIGNED_HANDLER, JWKS_URL))
+          .forPlugin(keys.keys().prefix() + HANDLER);
     }
     String validator = keys.text(VALIDATOR);
     if (!List.of("", DEFAULT_VALIDATOR, BROKER_VALIDATOR).contains(validator)) {
       throw error(
-          keys,
-          VALIDATOR,
-          validator + " is not supported. Remove the key, or use " + BROKER_VALIDATOR);
+              keys,
+              VALIDATOR,
+              validator + " is not supported. Remove the key, or use " + BROKER_VALIDATOR)
+          .forPlugin(keys.keys().prefix() + VALIDATOR);
     }
   }
 

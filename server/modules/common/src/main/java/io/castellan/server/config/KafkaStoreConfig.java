@@ -21,6 +21,7 @@ public record KafkaStoreConfig(
     @Nullable ZooKeeperConnect zooKeeper,
     String protocol,
     KafkaClientSecurityConfig security,
+    ConnectionTimeouts timeouts,
     int replicationFactor) {
 
   static final String PREFIX = "kafkastore.";
@@ -53,8 +54,10 @@ public record KafkaStoreConfig(
         client.getOrDefault(PROTOCOL, impliedProtocol(urls)).strip().toUpperCase(Locale.ROOT);
     client.put(PROTOCOL, protocol);
     KafkaClientSecurityConfig security;
+    ConnectionTimeouts timeouts;
     try {
       security = KafkaClientSecurityConfig.of(client);
+      timeouts = ConnectionTimeouts.of(10_000, 10_000).with(client);
     } catch (ConfigException e) {
       String message = String.valueOf(e.getMessage());
       String key = client.keySet().stream().filter(message::contains).findFirst().orElse(PROTOCOL);
@@ -77,6 +80,7 @@ public record KafkaStoreConfig(
             : null,
         protocol,
         security,
+        timeouts,
         Integer.parseInt(replicas));
   }
 

@@ -20,18 +20,20 @@ final class KafkaTlsConfigReader {
     String factory = keys.textOrEmpty("ssl.engine.factory.class");
     if (!factory.isEmpty() && !factory.equals(DEFAULT_ENGINE_FACTORY)) {
       throw new ConfigException(
-          "ssl.engine.factory.class names a custom class, but Castellan cannot load Apache Kafka"
-              + " plugins. Remove the key");
+              "ssl.engine.factory.class names a custom class, but Castellan cannot load Apache Kafka"
+                  + " plugins. Remove the key")
+          .forPlugin(keys.effectiveKey("ssl.engine.factory.class"));
     }
     String providers = keys.textOrEmpty("security.providers");
     if (!providers.isEmpty()) {
       throw new ConfigException(
-          "security.providers is set to "
-              + providers
-              + ", but Apache Kafka plugins cannot be loaded and listener "
-              + keys.listener()
-              + " would use TLS without them. Remove the key, and register the provider in the"
-              + " JVM's java.security file instead");
+              "security.providers is set to "
+                  + providers
+                  + ", but Apache Kafka plugins cannot be loaded and listener "
+                  + keys.listener()
+                  + " would use TLS without them. Remove the key, and register the provider in the"
+                  + " JVM's java.security file instead")
+          .forPlugin(keys.effectiveKey("security.providers"));
     }
     return new TlsSettings(
         keyStore(keys),

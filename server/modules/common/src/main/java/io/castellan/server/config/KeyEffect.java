@@ -66,6 +66,8 @@ public enum KeyEffect {
   METRICS("these metrics reporters and sample windows are not supported"),
   /** The key has an effect only if Cruise Control's metrics reporter is on. */
   CRUISE_CONTROL("metric.reporters does not name Cruise Control's reporter"),
+  /** The key has an effect only if Strimzi's metrics reporter is on. */
+  STRIMZI_REPORTER("metric.reporters does not name Strimzi's reporter"),
   /**
    * The key names a plugin class that implements one of Apache's interfaces. Castellan cannot load
    * such classes.

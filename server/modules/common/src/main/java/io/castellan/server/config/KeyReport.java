@@ -18,7 +18,10 @@ public record KeyReport(
     Map<KeyEffect, List<String>> withoutEffect, List<String> unknown, List<String> warnings) {
   private static final String REPORTERS = "metric.reporters";
   private static final List<String> BUILT_IN_REPORTERS =
-      List.of(CruiseControlSettings.REPORTER, "org.apache.kafka.common.metrics.JmxReporter");
+      List.of(
+          CruiseControlSettings.REPORTER,
+          StrimziReporterSettings.REPORTER,
+          "org.apache.kafka.common.metrics.JmxReporter");
 
   /**
    * Creates a report of ignored and unknown config keys that has no warnings about the config file
@@ -50,6 +53,10 @@ public record KeyReport(
       } else if (name.startsWith(CruiseControlSettings.PREFIX)) {
         if (!settings.getList(REPORTERS).contains(CruiseControlSettings.REPORTER)) {
           add(withoutEffect, KeyEffect.CRUISE_CONTROL, name);
+        }
+      } else if (key != null && StrimziReporterSettings.owns(settings, name)) {
+        if (!StrimziReporterSettings.isNamed(settings)) {
+          add(withoutEffect, KeyEffect.STRIMZI_REPORTER, name);
         }
       } else if (name.equals(REPORTERS)) {
         settings.getList(REPORTERS).stream()

@@ -64,7 +64,7 @@ public record PerListenerConfigResolver(Settings settings, String listener) {
     return settings.isSet(override) ? override : key;
   }
 
-  private String prefix() {
+  String prefix() {
     return "listener.name." + listener.toLowerCase(Locale.ROOT) + ".";
   }
 

@@ -82,11 +82,12 @@ public record ReplicationSettings(
   private static boolean readsNearby(@Nullable String selector) {
     if (selector != null && !selector.equals(RACK_AWARE)) {
       throw new ConfigException(
-          "replica.selector.class: "
-              + selector
-              + " is not supported. Castellan cannot load Apache Kafka plugins; use "
-              + RACK_AWARE
-              + " or remove the key");
+              "replica.selector.class: "
+                  + selector
+                  + " is not supported. Castellan cannot load Apache Kafka plugins; use "
+                  + RACK_AWARE
+                  + " or remove the key")
+          .forPlugin("replica.selector.class");
     }
     return selector != null;
   }

@@ -54,7 +54,9 @@ public final class ServerPropertiesParser {
               entries,
               source.diagnostics(BrokerConfig.PRODUCT, ApacheValueFallback.literalChroot(source))));
     } catch (ConfigException e) {
-      throw source.failure(String.valueOf(e.getMessage()), KeyReport::suggestion);
+      throw source
+          .failure(String.valueOf(e.getMessage()), KeyReport::suggestion)
+          .forPlugin(e.pluginKey());
     } catch (InvalidPathException e) {
       throw new ConfigException(file + ": " + ConfigException.describe(e));
     }

@@ -37,9 +37,10 @@ final class UnsupportedSaslConfigCheck {
         && !handler.isBlank()
         && !handler.trim().equals(DEFAULT_HANDLERS.get(mechanism))) {
       throw new ConfigException(
-          HANDLER
-              + " names a custom class, but Castellan cannot load Apache Kafka plugins. Remove the"
-              + " key to use the built-in handler");
+              HANDLER
+                  + " names a custom class, but Castellan cannot load Apache Kafka plugins. Remove the"
+                  + " key to use the built-in handler")
+          .forPlugin(keys.prefix() + HANDLER);
     }
   }
 }

@@ -67,7 +67,7 @@ public enum Fault {
 
   // Backups and missing disks
   METADATA_OLDER(
-      "The cluster's metadata is older than this broker's logs, as after a backup of ZooKeeper or the controllers was restored. It lacks the topic, the retention or the ISR of %s partitions, such as %s. Put the current metadata back. To continue with this one, run %s"),
+      "The cluster's metadata is older than this broker's logs, as after a backup of ZooKeeper or the controllers was restored. It lacks the topic, the retention or the ISR of %s, such as %s. Put the current metadata back. To continue with this one, run %s"),
   METADATA_WENT_BACK(
       "ZooKeeper has lost this cluster's metadata or has an older copy, so this broker does not register again. Put ZooKeeper's current dataDir back. If that is gone, restart this broker to continue without the later topics and configs; it names any further step"),
   METADATA_LOG_AHEAD(
@@ -75,7 +75,7 @@ public enum Fault {
   VOTER_REJOINING(
       "This controller is new or has lost data, so it does not vote until it has caught up with the other voters, or has heard from them all. Start them. If they are gone for good, stop this node and run %s"),
   LOGS_OLDER(
-      "A log directory is older than this broker's last run, as after a backup was restored, and no other replica is in sync and running for %s partitions, such as %s. Put the current directory back. Otherwise start the other replicas, which may have the later records, and if none is elected, run an unclean election. To continue without those records, run %s"),
+      "A log directory is older than this broker's last run, as after a backup was restored, and no other replica is in sync and running for %s, such as %s. Put the current directory back. Otherwise start the other replicas, which may have the later records, and if none is elected, run an unclean election. To continue without those records, run %s"),
   LOG_LOST(
       "its log was lost with a disk. Mount or restore the disk, or correct log.dirs, and restart this broker. Otherwise start the other replicas, and if none is elected, run an unclean election, which loses the records that they lack. If they are gone too, run %s"),
   ONLY_LOG_LOST(

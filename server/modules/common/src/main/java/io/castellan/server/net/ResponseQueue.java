@@ -377,7 +377,7 @@ public final class ResponseQueue {
       writeReady();
     } else {
       count(-countedBytes(slotOrMessage));
-      write(slotOrMessage);
+      write(slotOrMessage, null);
     }
   }
 
@@ -393,7 +393,7 @@ public final class ResponseQueue {
       outstandingWeight -= head.weight;
       count(-head.responseBytes);
       if (head.message != null) {
-        write(head.message);
+        write(head.message, head.observer);
       }
       if (head.thenClose) {
         closeAfterWrites();
@@ -405,17 +405,23 @@ public final class ResponseQueue {
     updatePaused();
   }
 
-  private void write(Object message) {
+  private void write(Object message, ResponseSlot.@Nullable SendObserver observer) {
     if (closing) {
       discard.accept(message);
       return;
     }
     inWrite = true;
     try {
-      if (isBulk.test(message)) {
+      boolean bulk = isBulk.test(message);
+      if (bulk) {
         unsentBulk++;
         backpressure.setHolding(true);
-        channel.write(message).addListener(this::onBulkSent);
+      }
+      if (observer != null) {
+        observer.onSending();
+      }
+      if (bulk || observer != null) {
+        channel.write(message).addListener(sent -> onSent(sent, bulk, observer));
       } else {
         channel.write(message, channel.voidPromise());
       }
@@ -425,8 +431,13 @@ public final class ResponseQueue {
     flushNeeded = true;
   }
 
-  private void onBulkSent(Future<?> sent) {
-    backpressure.setHolding(--unsentBulk > 0);
+  private void onSent(Future<?> sent, boolean bulk, ResponseSlot.@Nullable SendObserver observer) {
+    if (bulk) {
+      backpressure.setHolding(--unsentBulk > 0);
+    }
+    if (observer != null && sent.isSuccess()) {
+      observer.onSent();
+    }
     if (!sent.isSuccess() && channel.isRegistered()) {
       channel.pipeline().fireExceptionCaught(sent.cause()); // As a void promise does.
     }
@@ -482,10 +493,18 @@ public final class ResponseQueue {
     /** The task of {@link #afterEarlierResponses}. Owned by the event loop. */
     private @Nullable Runnable onFirst;
 
+    /** Owned by the event loop. */
+    private @Nullable SendObserver observer;
+
     Slot(ResponseQueue queue, int requestBytes, int weight) {
       this.weight = weight;
       this.queue = queue;
       this.requestBytes = requestBytes;
+    }
+
+    @Override
+    public void observe(SendObserver newObserver) {
+      observer = newObserver;
     }
 
     @Override

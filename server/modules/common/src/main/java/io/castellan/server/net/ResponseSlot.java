@@ -23,4 +23,16 @@ public interface ResponseSlot {
 
   /** Closes the connection without a response, after the earlier responses are written. */
   void close();
+
+  /** Receives the progress of one response, on the event loop. */
+  interface SendObserver {
+    /** The earlier responses are written, and this one is passed to the channel. */
+    void onSending();
+
+    /** The socket has taken the last byte. */
+    void onSent();
+  }
+
+  /** Sets the observer of the response. Call before the request is handled. */
+  default void observe(SendObserver observer) {}
 }

@@ -238,7 +238,7 @@ public final class TlsContext {
     return current().jdk().sslContext();
   }
 
-  /** Opens a blocking TLS socket. */
+  /** Opens a blocking TLS socket, without a time limit. */
   public Socket socket(String host, int port) throws IOException {
     return secure(Dialer.socket(host, port, 0), host, port);
   }

@@ -35,4 +35,9 @@ public interface TlsHandshakeListener {
 
   /** Called when the handshake fails. The reason has been logged, and the connection is closed. */
   void onFailure();
+
+  /** Called instead if the peer has just disconnected, as one does that only tests the port. */
+  default void onAbandoned() {
+    onFailure();
+  }
 }

@@ -37,8 +37,7 @@ final class TlsHandshakeMonitor extends ChannelInboundHandlerAdapter {
       context.pipeline().remove(this);
     } else {
       failed = true;
-      logFailure(context, completion.cause());
-      listener.onFailure(); // The SslHandler closes the connection itself.
+      onFailure(context, completion.cause()); // The SslHandler closes the connection itself.
     }
   }
 
@@ -53,15 +52,17 @@ final class TlsHandshakeMonitor extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Logs a failed handshake. A peer that only probes the port, as monitors do, is logged at DEBUG.
+   * Reports a failed handshake. A peer that only probes the port, as monitors do, is logged at
+   * DEBUG.
    */
-  private static void logFailure(ChannelHandlerContext context, Throwable cause) {
+  private void onFailure(ChannelHandlerContext context, Throwable cause) {
     Throwable root = cause;
     while (root.getCause() != null) {
       root = root.getCause();
     }
     if (root instanceof ClosedChannelException) {
       log.debug("Connection closed during the TLS handshake peer={}", peer(context));
+      listener.onAbandoned();
     } else {
       // The message of NotSslRecordException contains a hex dump of the input, including any
       // passwords.
@@ -69,6 +70,7 @@ final class TlsHandshakeMonitor extends ChannelInboundHandlerAdapter {
           "TLS handshake failed, closing the connection: {} peer={}",
           root instanceof NotSslRecordException ? "the peer is not using TLS" : root.getMessage(),
           peer(context));
+      listener.onFailure();
     }
   }
 

@@ -107,9 +107,11 @@ class BrokerConfigTest {
       // controller (see StorageToolTest), not the broker. The running broker follows
       // metric.reporters, which CruiseControlReporterTest covers, and cordons (see CordonTest).
       // The reader of the file resolves relative paths (see InitCommandTest).
-      // MqttStompNodeTest covers the keys that turn on MQTT and STOMP.
+      // MqttStompNodeTest covers the keys that turn on MQTT and STOMP, and StrimziPodTest those of
+      // Strimzi's reporter.
       if (!UNSUPPORTED_KEYS.contains(key.name())
           && !key.name().equals("metric.reporters")
+          && !key.name().startsWith("prometheus.metrics.reporter.")
           && !key.name().equals(CordonSettings.KEY)
           && !key.name().equals("castellan.paths.relative.to.config")
           && !key.name()
@@ -632,6 +634,8 @@ class BrokerConfigTest {
         BrokerThreadCounts.of(c.settings(), 64),
         SocketLimits.eventLoops(c.settings(), null, 64),
         LogDirLimits.of(c.settings()),
+        ConnectionTimeouts.ofBroker(c.settings()),
+        FailoverSettings.of(c.settings()),
         AllowedCertificateChanges.allowed(c.settings(), "SSL"),
         inheritedByGroups(c.settings()),
         boundsOfShareGroups(c.settings()),

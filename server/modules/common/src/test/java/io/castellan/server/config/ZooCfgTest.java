@@ -88,6 +88,7 @@ class ZooCfgTest {
     assertEquals(Map.of(), cfg.report().withoutEffect());
     assertEquals(List.of(), cfg.report().unknown());
     assertTrue(cfg.fourLetterWords().allows("srvr"));
+    assertTrue(cfg.fourLetterWords().allows("link"));
     assertFalse(cfg.fourLetterWords().allows("stat"));
   }
 

@@ -1,6 +1,5 @@
 package io.castellan.server.kafkaclient.admin;
 
-import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
@@ -52,7 +51,7 @@ public final class ChangeBarrier {
   /** Describes a config on each broker that knows it, until it shows the change. */
   public void await(ConfigTarget target, Predicate<DescribedConfig> shows) {
     KafkaCall<?, DescribedConfig> call = ConfigCalls.describe(target, null);
-    if (target.ownSource() == ConfigSource.DYNAMIC_BROKER) {
+    if (target.isOfOneBroker()) {
       await(Map.of(Integer.valueOf(target.name()), call), shows);
     } else {
       await(call, shows);

@@ -1,7 +1,6 @@
 package io.castellan.server.kafkaclient.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
@@ -173,7 +172,7 @@ public final class ConfigAdmin {
   }
 
   private <T> T askOwner(ConfigTarget target, KafkaCall<?, T> call) {
-    return target.ownSource() == ConfigSource.DYNAMIC_BROKER
+    return target.isOfOneBroker()
         ? client.send(Integer.parseInt(target.name()), call)
         : client.sendToAnyBroker(call);
   }

@@ -114,13 +114,19 @@ public final class OffsetCalls {
   /** Commits without leader epochs. A group with members reports {@code UNKNOWN_MEMBER_ID}. */
   public static KafkaCall<?, Map<PartitionId, AdminError>> commit(
       String group, Map<PartitionId, GroupOffset> offsets) {
+    return commit(group, -1, "", offsets);
+  }
+
+  /** Commits as a member of a classic group. */
+  public static KafkaCall<?, Map<PartitionId, AdminError>> commit(
+      String group, int generation, String memberId, Map<PartitionId, GroupOffset> offsets) {
     var topics =
         PartitionId.byTopic(
             offsets,
             (index, at) ->
                 new OffsetCommit.Request.Partition(index, at.offset, -1, -1, at.metadata),
             (name, partitions) -> new OffsetCommit.Request.Topic(name, Uuid.ZERO, partitions));
-    var request = new OffsetCommit.Request(group, -1, "", null, -1, topics);
+    var request = new OffsetCommit.Request(group, generation, memberId, null, -1, topics);
     return KafkaCall.of(request, OffsetCommit.Response.class)
         .versions(2, LAST_VERSION_BY_NAME)
         .map(

@@ -18,6 +18,9 @@ public final class TopicAdminCalls {
   /** The first CreateTopics version that applies the broker's defaults (KIP-464). */
   private static final int DEFAULTS_VERSION = 4;
 
+  /** The version before this has no validate-only flag, and would create the topics. */
+  private static final int VALIDATION_VERSION = 1;
+
   /** The DeleteTopics version that replaces the list of names with one of names or ids. */
   private static final int IDS_VERSION = 6;
 
@@ -25,11 +28,20 @@ public final class TopicAdminCalls {
 
   public static KafkaCall<?, Map<String, AdminError>> create(
       List<TopicDraft> topics, int timeoutMs) {
+    return create(topics, timeoutMs, false);
+  }
+
+  public static KafkaCall<?, Map<String, AdminError>> create(
+      List<TopicDraft> topics, int timeoutMs, boolean validateOnly) {
     var creatable = topics.stream().map(TopicAdminCalls::creatable).toList();
     List<String> names = topics.stream().map(TopicDraft::name).toList();
     return KafkaCall.of(
-            new CreateTopics.Request(creatable, timeoutMs, false), CreateTopics.Response.class)
-        .since(topics.stream().anyMatch(TopicDraft::needsDefaults) ? DEFAULTS_VERSION : 0)
+            new CreateTopics.Request(creatable, timeoutMs, validateOnly),
+            CreateTopics.Response.class)
+        .since(
+            topics.stream().anyMatch(TopicDraft::needsDefaults)
+                ? DEFAULTS_VERSION
+                : validateOnly ? VALIDATION_VERSION : 0)
         .map(
             response ->
                 AdminError.byKey(

@@ -9,6 +9,7 @@ import io.castellan.server.config.ValueType;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +48,10 @@ public final class ReplicationThrottleConfigKeys {
    */
   static @Nullable ConfigKey find(String name) {
     return KEYS.get(name);
+  }
+
+  public static Set<String> names() {
+    return KEYS.keySet();
   }
 
   /**

@@ -58,8 +58,13 @@ record SaslUserPassword(String user, String password) {
     }
     if (users.size() != passwords.size()) {
       throw new ConfigException(
-          "%s has %d entries, but %s has %d. Give each user one password, without commas, semicolons or spaces"
-              .formatted(usersName, users.size(), passwordsName, passwords.size()));
+          "%s has %d %s, but %s has %d. Give each user one password, without commas, semicolons or spaces"
+              .formatted(
+                  usersName,
+                  users.size(),
+                  users.size() == 1 ? "entry" : "entries",
+                  passwordsName,
+                  passwords.size()));
     }
     Map<String, String> all = new LinkedHashMap<>();
     for (int i = 0; i < users.size(); i++) {

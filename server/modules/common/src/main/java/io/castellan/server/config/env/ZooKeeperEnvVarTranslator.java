@@ -230,7 +230,7 @@ final class ZooKeeperEnvVarTranslator {
       config.setDefault("clientPort", DEFAULT_CLIENT_PORT);
     }
     config.setDefault("tickTime", "2000");
-    setDefaultProperty("4lw.commands.whitelist", "srvr,ruok,stat,conf,mntr,isro");
+    setDefaultProperty("4lw.commands.whitelist", "srvr,ruok,stat,conf,mntr,isro,link");
     if (!servers.isEmpty()) {
       config.setDefault("initLimit", "10");
       config.setDefault("syncLimit", "5");

@@ -23,6 +23,7 @@ import io.castellan.kafka.protocol.message.RenewDelegationToken;
 import io.castellan.kafka.protocol.message.SaslAuthenticate;
 import io.castellan.kafka.protocol.message.SaslHandshake;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.health.PeerReports;
 import io.castellan.server.kafka.handler.admin.AlterPartitionReassignmentsHandler;
 import io.castellan.server.kafka.handler.admin.CreatePartitionsHandler;
 import io.castellan.server.kafka.handler.admin.CreateTopicsHandler;
@@ -36,6 +37,7 @@ import io.castellan.server.kafka.handler.config.DescribeClientQuotasHandler;
 import io.castellan.server.kafka.handler.config.DescribeConfigsHandler;
 import io.castellan.server.kafka.handler.config.IncrementalAlterConfigsHandler;
 import io.castellan.server.kafka.handler.config.ListenerConfigValidator;
+import io.castellan.server.kafka.handler.config.PeerReportHandler;
 import io.castellan.server.kafka.handler.security.AlterUserScramCredentialsHandler;
 import io.castellan.server.kafka.handler.security.CreateAclsHandler;
 import io.castellan.server.kafka.handler.security.CreateDelegationTokenHandler;
@@ -55,6 +57,9 @@ import io.castellan.server.kafka.store.AclStore;
 import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.TopicStore;
 import io.castellan.server.kafka.store.UnsupportedTopics;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The admin APIs whose handlers are the same on a broker and on a KRaft controller. */
@@ -94,6 +99,13 @@ public record AdminApis(
         IncrementalAlterConfigs.Request.class,
         new IncrementalAlterConfigsHandler(cache, configs, unsupported, config, listeners));
     new ConfigRepair(cache, configs, listeners == null ? null : config).start();
+  }
+
+  /** Adds the health reports, by their keys, to the DescribeConfigs of {@link #serveConfigs}. */
+  public void serveReports(Map<String, Supplier<CompletableFuture<PeerReports>>> sources) {
+    registry.replace(
+        DescribeConfigs.Request.class,
+        new PeerReportHandler(new DescribeConfigsHandler(cache, config), sources));
   }
 
   /** Registers the APIs for authentication, ACLs, quotas and delegation tokens. */

@@ -4,32 +4,36 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.health.HealthSource;
-import io.castellan.server.health.StopRule;
+import io.castellan.server.health.PeerReport;
+import io.castellan.server.health.PeerReports;
+import io.castellan.server.health.StopSurvey;
+import io.castellan.server.health.StopSurvey.Controller;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.controller.core.MinIsrResolver;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.membership.QuorumVoters;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafkaclient.KafkaSender;
-import io.castellan.server.kafkaclient.MetadataCalls;
+import io.castellan.server.kafkaclient.admin.ReportCalls;
 import io.castellan.server.logs.LogCluster;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The health of a broker that has started. Thread-safe. */
 final class BrokerChecks implements HealthSource {
-  private static final int PEER_TIMEOUT_MS = 3_000;
+  private static final StopVerdict NOT_CURRENT =
+      StopVerdict.unknown("this node cannot confirm that its metadata is current");
 
   /**
    * The faults with which a broker hangs or serves outdated metadata. The others tend to strike all
@@ -44,6 +48,7 @@ final class BrokerChecks implements HealthSource {
   private final BrokerConfig config;
   private final BrokerLifecycle lifecycle;
   private final IsrRejoinTracker rejoin;
+  private final FollowerActivity followers;
   private final Supplier<List<LocalFault>> faults;
   private final LogCluster cluster;
   private final Executor scans;
@@ -57,12 +62,14 @@ final class BrokerChecks implements HealthSource {
       BrokerConfig config,
       BrokerLifecycle lifecycle,
       IsrRejoinTracker rejoin,
+      FollowerActivity followers,
       Supplier<List<LocalFault>> faults,
       LogCluster cluster,
       Executor scans) {
     this.config = config;
     this.lifecycle = lifecycle;
     this.rejoin = rejoin;
+    this.followers = followers;
     this.faults = faults;
     this.cluster = cluster;
     this.scans = scans;
@@ -92,71 +99,92 @@ final class BrokerChecks implements HealthSource {
 
   @Override
   public CompletableFuture<StopVerdict> canStop() {
-    CompletableFuture<StopVerdict> quorum = lifecycle.canStop();
-    // The ISRs are read last, because a peer may shut down while the quorum is asked.
-    CompletableFuture<StopVerdict> partitions =
-        lifecycle
-            .confirmImage()
-            .thenComposeAsync(
-                isCurrent ->
-                    isCurrent
-                        ? respondingPeers()
-                            .thenCombineAsync(
-                                quorum, (peers, unused) -> checkPartitions(peers), scans)
-                        : completedFuture(
-                            StopVerdict.unknown(
-                                "this node cannot confirm that its metadata is current")),
-                scans);
-    return quorum.thenCombine(partitions, StopVerdict::and);
+    CompletableFuture<Map<Integer, PeerReports>> peers = askPeers();
+    QuorumVoters voters = lifecycle.voters();
+    CompletableFuture<Set<Long>> down =
+        voters != null && lifecycle.isController()
+            ? voters.unreachable()
+            : completedFuture(Set.of());
+    return lifecycle
+        .canStop()
+        .thenCompose(
+            quorum ->
+                quorum.answer() == StopVerdict.Answer.NOT_NOW
+                    ? completedFuture(quorum)
+                    // The ISRs are read last, because a peer may shut down while others are asked.
+                    : CompletableFuture.allOf(peers, down)
+                        .thenCompose(done -> lifecycle.currentImage())
+                        .thenApplyAsync(
+                            current ->
+                                current
+                                    .map(image -> check(image, peers.join(), down.join()))
+                                    .orElse(NOT_CURRENT),
+                            scans)
+                        .thenApply(quorum::and));
   }
 
-  /** Asks the brokers that share a partition with this one, since an ISR outlasts a dead member. */
-  private CompletableFuture<Set<Integer>> respondingPeers() {
-    Set<Integer> responding = ConcurrentHashMap.newKeySet();
+  /** Returns the reports of the brokers that respond. An ISR outlasts a dead member. */
+  private CompletableFuture<Map<Integer, PeerReports>> askPeers() {
+    Map<Integer, PeerReports> reports = new ConcurrentHashMap<>();
     return CompletableFuture.allOf(
-            image().topics().values().stream()
-                .flatMap(this::hosted)
-                .flatMap(partition -> partition.isr().stream())
-                .distinct()
+            image().brokers().keySet().stream()
                 .filter(peer -> peer != cluster.brokerId())
-                .map(peer -> ping(peer).thenRun(() -> responding.add(peer)))
+                .map(
+                    peer ->
+                        ReportCalls.askOnce(
+                                cluster.client(peer, "health-" + cluster.brokerId()), peer)
+                            .thenAccept(report -> reports.put(peer, report)))
                 .toArray(CompletableFuture<?>[]::new))
-        .handle((all, someFailure) -> responding);
+        .handle((all, someFailure) -> reports);
   }
 
-  private CompletableFuture<?> ping(int peer) {
-    KafkaSender client = cluster.client(peer, "health-" + cluster.brokerId());
-    return client
-        .send(MetadataCalls.brokers())
-        .orTimeout(PEER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-        .whenComplete((response, failure) -> client.close());
-  }
-
-  private StopVerdict checkPartitions(Set<Integer> responding) {
-    ClusterImage image = image();
-    Predicate<Integer> stays =
-        id -> responding.contains(id) && !image.inactiveBrokers().shuttingDown().contains(id);
-    // Only the controller knows the other brokers' defaults, so this one's stands for them.
-    int ownMinIsr = config.settings().getInt("min.insync.replicas");
-    var self = new BrokerImage(cluster.brokerId(), -1, List.of(), null, false, ownMinIsr);
+  private StopVerdict check(
+      ClusterImage image, Map<Integer, PeerReports> peers, Set<Long> votersDown) {
+    QuorumVoters voters = lifecycle.voters();
+    Set<Integer> leaving = image.inactiveBrokers().shuttingDown();
+    PeerReport own =
+        PeerReports.NONE.get(cluster.brokerId()).withSilentFollowers(followers.silent());
+    PeerReports reports =
+        PeerReports.merge(List.of(PeerReports.merge(peers.values()), PeerReports.of(List.of(own))));
+    var survey =
+        new StopSurvey(
+            cluster.brokerId(),
+            voters == null
+                ? Controller.broker(image.controllerId())
+                : Controller.quorumLeader(
+                    voters.leader(),
+                    voters.ids().stream().filter(id -> !votersDown.contains((long) id)).toList()),
+            image.brokers().keySet().stream().filter(id -> !leaving.contains(id)).toList(),
+            peers.keySet().stream().filter(id -> !leaving.contains(id)).toList(),
+            reports,
+            Map.of());
     StopVerdict verdict = StopVerdict.SAFE;
     for (TopicImage topic : image.topics().values()) {
-      int minIsr = MinIsrResolver.resolve(image, topic.name(), List.of(self));
+      IntUnaryOperator minIsr = broker -> minIsr(image, topic, broker, reports);
       verdict =
           hosted(topic)
               .map(
                   partition ->
-                      StopRule.partition(
-                          self.id(),
+                      survey.partition(
                           topic.name() + "-" + partition.partition(),
+                          partition.leader(),
                           partition.replicas(),
                           partition.isr().stream()
-                              .filter(stays.and(id -> !partition.failedReplicas().contains(id)))
+                              .filter(id -> !leaving.contains(id))
+                              .filter(id -> !partition.failedReplicas().contains(id))
                               .toList(),
                           minIsr))
               .reduce(verdict, StopVerdict::and);
     }
-    return verdict;
+    return verdict.and(survey.controller());
+  }
+
+  /** This broker's static value stands for that of a broker that does not report its own. */
+  private int minIsr(ClusterImage image, TopicImage topic, int broker, PeerReports reports) {
+    int reported = reports.get(broker).minIsr();
+    int value = reported > 0 ? reported : config.settings().getInt("min.insync.replicas");
+    return MinIsrResolver.resolve(
+        image, topic.name(), List.of(new BrokerImage(broker, -1, List.of(), null, false, value)));
   }
 
   private Stream<PartitionImage> hosted(TopicImage topic) {

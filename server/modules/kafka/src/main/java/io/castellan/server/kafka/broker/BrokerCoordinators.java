@@ -40,7 +40,7 @@ import java.util.function.Supplier;
 /** Creates and wires the broker's group, transaction and share coordinators. */
 final class BrokerCoordinators implements AutoCloseable {
 
-  private static final int CONNECT_TIMEOUT_MS = 10_000;
+  private static final int GROUP_CHECK_TIMEOUT_MS = 10_000;
   private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
   private final CoordinatorRuntimeManager host;
@@ -89,7 +89,9 @@ final class BrokerCoordinators implements AutoCloseable {
 
     BrokerClientConfig groupClientConfig =
         new BrokerClientConfig(
-            "groups", CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_RESPONSE_BYTES);
+            "groups",
+            interBroker.timeouts().waitingAtMost(GROUP_CHECK_TIMEOUT_MS),
+            MAX_RESPONSE_BYTES);
     this.groupProtocolCheck =
         new GroupProtocolCheck(
             host.anyLane(),
@@ -108,15 +110,16 @@ final class BrokerCoordinators implements AutoCloseable {
         new GroupLagCollector(
             groups, shares.store(), storage.partitions(), metadataCache::image, interBroker);
 
-    int writeTimeoutMs = TransactionCoordinatorService.WRITE_TIMEOUT_MS;
+    int writeTimeoutMs = interBroker.timeouts().requestMs();
     BrokerClientConfig txnClientConfig =
-        new BrokerClientConfig(
-            "transactions", CONNECT_TIMEOUT_MS, 2 * writeTimeoutMs, MAX_RESPONSE_BYTES);
+        new BrokerClientConfig("transactions", interBroker.timeouts(), MAX_RESPONSE_BYTES);
     this.markers = new TxnMarkerAppender(runtime.clock(), writeTimeoutMs, groups::onMarker);
     this.markerClients = interBroker.perBroker(txnClientConfig, TxnMarkerChannel::new);
     this.addPartitionsClients =
         interBroker.perBroker(txnClientConfig, AddPartitionsToTxnChannel::new);
-    this.transactions = new TransactionCoordinatorService(config, host, markers, markerClients);
+    this.transactions =
+        new TransactionCoordinatorService(
+            config, host, producerIds, markers, markerClients, writeTimeoutMs);
     this.txnLogClients = interBroker.perBroker(txnClientConfig);
     Lane txnLogLane = runtime.startLane("txn-recovery");
     TxnLogReader txnLogs =
@@ -196,11 +199,16 @@ final class BrokerCoordinators implements AutoCloseable {
   /** Declares the metrics of the groups and of the coordinators. */
   void declareMetrics(MetricRegistry registry) {
     new GroupMetrics(lagCollector).declare(registry);
-    MBeanNamePrefix groupType = new MBeanNamePrefix("kafka.server", "group-coordinator-metrics");
+    MBeanNamePrefix groupType = GroupMetrics.COORDINATOR;
     PerEntityMetrics<GroupCoordinatorCounters> groupSet =
         registry.forOne(groups.counts(), MetricLabels.NONE);
     declareLoadTimes(groupSet, groupType, groups.runtime());
     GroupCoordinatorCounters.declare(groupSet, groupType);
+    CoordinatorRuntimeMetrics runtimes = new CoordinatorRuntimeMetrics(registry, host.lanes());
+    runtimes.declare(groupSet, groupType, ConsumerOffsetsTopic.NAME, groups.runtime());
+    PerEntityMetrics<?> shareSet = registry.forOne(shares, MetricLabels.NONE);
+    declareLoadTimes(shareSet, ShareService.COORDINATOR, shares.runtime());
+    shares.declareMetrics(registry, shareSet, runtimes);
     declareLoadTimes(
         registry.forOne(transactions, MetricLabels.NONE),
         new MBeanNamePrefix("kafka.server", "transaction-coordinator-metrics"),

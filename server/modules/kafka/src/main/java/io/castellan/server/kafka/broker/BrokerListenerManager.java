@@ -222,7 +222,7 @@ final class BrokerListenerManager implements AutoCloseable {
           throw e;
         }
         log.error(
-            "Listener {} {}, because its dynamic address is unusable: {}, or correct listeners with kafka-configs.sh",
+            "Listener {} {}, because its dynamic address is unusable: {}, or correct listeners with castellan config",
             name,
             substitute == null ? "stays closed" : "uses " + substitute,
             e.getMessage());

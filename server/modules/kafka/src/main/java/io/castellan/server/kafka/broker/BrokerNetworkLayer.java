@@ -4,6 +4,7 @@ import static io.castellan.server.kafka.common.FutureAwaiter.await;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConnectionTimeouts;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.SocketLimits;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
@@ -24,9 +25,7 @@ import io.castellan.server.kafka.quota.ClientQuotaMetrics;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
-import io.castellan.server.metrics.ThreadIdleTimeMeter;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.SharedPort;
 import io.netty.util.internal.PlatformDependent;
@@ -47,6 +46,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
   private final AdvertisedListenerChecker advertisedChecker = new AdvertisedListenerChecker();
   private final StartupGate startupGate = new StartupGate();
   private final String interBrokerListener;
+  private final ConnectionTimeouts timeouts;
   private final NettyTransport eventLoops;
   private final NettyTransport transport;
   private final Codecs codecs;
@@ -66,6 +66,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
       throws IOException {
     this.hasKafkaPort = sharedPort == null;
     this.interBrokerListener = config.listeners().interBroker();
+    this.timeouts = ConnectionTimeouts.ofBroker(config.settings());
     this.eventLoops = eventLoops;
     this.codecs = codecs;
     this.listenerSecurity = security.listenerSecurity();
@@ -146,7 +147,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
   }
 
   InterBrokerTransport interBroker() {
-    return new InterBrokerTransport(transport, codecs, interBrokerListener);
+    return new InterBrokerTransport(transport, codecs, interBrokerListener, timeouts);
   }
 
   /**
@@ -209,25 +210,8 @@ final class BrokerNetworkLayer implements AutoCloseable {
    */
   void declareMetrics(MetricRegistry registry, long startNanos) {
     apiTable.declareMetrics(registry);
-    context.metrics().declareMetrics(registry);
-    context.produceLimiter().declareMetrics(registry);
+    context.declareMetrics(registry, "Broker", eventLoops, startNanos);
     ClientQuotaMetrics.declare(registry, quotas);
-    // Apache Kafka reports idle time separately for network threads and request handler threads.
-    // Here the event loops do both jobs, so both metrics measure the event loops.
-    ThreadIdleTimeMeter idle =
-        new ThreadIdleTimeMeter(eventLoops::threadIds, eventLoops.size(), startNanos);
-    registry.timeShare(
-        new MBeanNamePrefix("kafka.server", "KafkaRequestHandlerPool")
-            .metric(
-                "RequestHandlerAvgIdlePercent",
-                "Idle share of the event loops since startup, from 0 to 1"),
-        idle::sinceStart);
-    registry.gauge(
-        new MBeanNamePrefix("kafka.network", "SocketServer")
-            .metric(
-                "NetworkProcessorAvgIdlePercent",
-                "Recent idle share of the event loops, from 0 to 1"),
-        idle::recentRatio);
   }
 
   /** Closes the listeners and their connections. The event loops keep running. */

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ final class ClusterImageMetadataLookup implements ClusterMetadataLookup {
   private static final int NO_BROKER = -1;
 
   private final Supplier<ClusterImage> image;
+  private final BooleanSupplier isConnected;
   private final @Nullable String rack;
   private final boolean rackAwareFetch;
 
@@ -27,7 +29,11 @@ final class ClusterImageMetadataLookup implements ClusterMetadataLookup {
    * @param rackAwareFetch whether consumers are redirected to replicas in their own rack (KIP-392)
    */
   ClusterImageMetadataLookup(
-      Supplier<ClusterImage> image, @Nullable String rack, boolean rackAwareFetch) {
+      Supplier<ClusterImage> image,
+      BooleanSupplier isConnected,
+      @Nullable String rack,
+      boolean rackAwareFetch) {
+    this.isConnected = isConnected;
     this.image = image;
     this.rack = rack;
     this.rackAwareFetch = rackAwareFetch;
@@ -58,6 +64,11 @@ final class ClusterImageMetadataLookup implements ClusterMetadataLookup {
   public @Nullable String topicName(Uuid topicId) {
     TopicImage topic = image.get().topic(topicId);
     return topic == null ? null : topic.name();
+  }
+
+  @Override
+  public boolean isCutOff() {
+    return !isConnected.getAsBoolean();
   }
 
   @Override

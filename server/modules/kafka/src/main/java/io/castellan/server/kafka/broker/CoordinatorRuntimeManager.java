@@ -132,6 +132,10 @@ final class CoordinatorRuntimeManager {
     return lanes.forHash(0);
   }
 
+  List<Lane> lanes() {
+    return lanes.all();
+  }
+
   Lane maintenanceLane() {
     return maintenanceLane;
   }

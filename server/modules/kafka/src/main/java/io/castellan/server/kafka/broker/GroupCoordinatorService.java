@@ -31,6 +31,7 @@ import io.castellan.server.kafka.group.share.ShareGroupConfigAndServices;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.metrics.GroupCoordinatorCounters;
+import io.castellan.server.kafka.metrics.GroupMetricsSnapshot;
 import io.castellan.server.kafka.network.KafkaResourceLimits;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.runtime.ShareStateInitializer;
@@ -38,13 +39,13 @@ import io.castellan.server.kafka.share.runtime.ShareStatePersister;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -256,13 +257,15 @@ final class GroupCoordinatorService {
      * Receives the snapshot of the groups. It is called on a coordinator lane, so it must return
      * quickly.
      *
-     * @param states the number of groups in each state
+     * @param states the number of groups of each type in each state
      * @param offsets the positions of the groups, without the ranges of the logs
      * @param shareKeys the partitions that share groups consume; their progress is in the share
      *     coordinator
      */
     void accept(
-        Map<String, Integer> states, List<GroupLag> offsets, List<SharePartitionKey> shareKeys);
+        Map<GroupMetricsSnapshot.Category, Integer> states,
+        List<GroupLag> offsets,
+        List<SharePartitionKey> shareKeys);
   }
 
   /** Takes a snapshot of all groups that this broker coordinates. */
@@ -271,11 +274,14 @@ final class GroupCoordinatorService {
     // there is no concurrent access.
     List<GroupLag> offsets = new ArrayList<>();
     List<SharePartitionKey> shareKeys = new ArrayList<>();
-    Map<String, Integer> states = new TreeMap<>();
+    Map<GroupMetricsSnapshot.Category, Integer> states = new HashMap<>();
     shards.forEach(
         (shard, nowMs, out) -> {
           for (Group group : shard.groups()) {
-            states.merge(group.stateAsString(), 1, Integer::sum);
+            states.merge(
+                new GroupMetricsSnapshot.Category(group.kind(), group.stateAsString()),
+                1,
+                Integer::sum);
             if (group instanceof ShareGroup shareGroup) {
               shareGroup
                   .initializedPartitions()

@@ -83,7 +83,8 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
     this.timer = interBroker.eventLoops().next();
     this.clients =
         interBroker.perBroker(
-            new BrokerClientConfig("group-lag", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES),
+            new BrokerClientConfig(
+                "group-lag", interBroker.timeouts().waitingAtMost(TIMEOUT_MS), MAX_RESPONSE_BYTES),
             (client, loop) -> client);
     this.logOffsets = new PartitionHighWatermarkLookup(partitions, cluster, clients);
   }
@@ -192,7 +193,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   }
 
   private void fetchLogRanges(
-      Map<String, Integer> byState,
+      Map<GroupMetricsSnapshot.Category, Integer> byState,
       List<GroupLag> consumers,
       List<GroupLag> shareOffsets,
       Consumer<GroupMetricsSnapshot> report) {

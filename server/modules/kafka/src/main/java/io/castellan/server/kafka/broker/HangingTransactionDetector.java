@@ -146,7 +146,7 @@ final class HangingTransactionDetector {
   private void finish(Set<IdleTransaction> proven) {
     for (IdleTransaction transaction : proven) {
       log.warn(
-          "Hanging transaction is blocking read_committed consumers, and no coordinator will end it. Copy the records that you need with a read_uncommitted consumer; kafka-transactions.sh abort then discards them partition={} producerId={} firstOffset={} lastTimestamp={}",
+          "Hanging transaction is blocking read_committed consumers, and no coordinator will end it. Copy the records that you need with a read_uncommitted consumer; castellan transaction abort then discards them partition={} producerId={} firstOffset={} lastTimestamp={}",
           transaction.partition,
           transaction.producer.producerId(),
           transaction.producer.txnFirstOffset(),

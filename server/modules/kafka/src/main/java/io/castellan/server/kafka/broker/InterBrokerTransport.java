@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.ConnectionTimeouts;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
@@ -18,15 +19,23 @@ final class InterBrokerTransport {
   private final NettyTransport transport;
   private final Codecs codecs;
   private final String listener;
+  private final ConnectionTimeouts timeouts;
 
   /**
    * Creates the connection factory. {@code transport} must be configured with the security protocol
    * of {@code listener}.
    */
-  InterBrokerTransport(NettyTransport transport, Codecs codecs, String listener) {
+  InterBrokerTransport(
+      NettyTransport transport, Codecs codecs, String listener, ConnectionTimeouts timeouts) {
+    this.timeouts = timeouts;
     this.transport = transport;
     this.codecs = codecs;
     this.listener = listener;
+  }
+
+  /** Returns the time limits in the broker's config. */
+  ConnectionTimeouts timeouts() {
+    return timeouts;
   }
 
   EventLoopGroup eventLoops() {

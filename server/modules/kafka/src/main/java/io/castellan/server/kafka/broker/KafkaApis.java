@@ -174,7 +174,10 @@ public final class KafkaApis {
     this.image = metadataCache::image;
     this.cluster =
         new ClusterImageMetadataLookup(
-            image, config.identity().rack(), config.replication().readsNearby());
+            image,
+            lifecycle::isConnected,
+            config.identity().rack(),
+            config.replication().readsNearby());
   }
 
   /** Registers the handlers of the APIs that clients use to discover the cluster. */

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.broker;
 
 import static io.castellan.server.kafka.common.FutureAwaiter.await;
 
+import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.StartupTopicSpec;
@@ -35,6 +36,7 @@ import io.castellan.server.kafka.store.AclStore;
 import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.kafka.tier.RemoteLogManager;
+import io.castellan.server.kafkaclient.admin.ReportCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
@@ -42,11 +44,13 @@ import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.PortProbe;
 import io.castellan.server.net.SharedPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -96,6 +100,7 @@ public final class KafkaBroker implements AutoCloseable {
   private @Nullable BrokerNetworkLayer networkLayer;
   private @Nullable DataLayers dataLayers;
   private @Nullable RemoteLogManager remoteLogs;
+  private Consumer<ServerMetricsReader> onMetrics = metrics -> {};
   private String clusterId = "";
   private boolean stopsCleanly;
 
@@ -115,7 +120,8 @@ public final class KafkaBroker implements AutoCloseable {
       BrokerStorageLayer storage,
       Executor reads,
       BrokerCoordinators coordinators,
-      ReplicaStateChangeApplier replicas) {}
+      ReplicaStateChangeApplier replicas,
+      FollowerActivity followers) {}
 
   private KafkaBroker(
       BrokerConfig config, BrokerResourceManager runtime, @Nullable SharedPort sharedPort) {
@@ -142,6 +148,24 @@ public final class KafkaBroker implements AutoCloseable {
       Runnable onAllLogDirsFailed)
       throws Exception {
     return start(config, connector, null, clock, onFailure, onAllLogDirsFailed);
+  }
+
+  /**
+   * Starts a broker whose start can be watched.
+   *
+   * @param onMetrics receives the broker's metrics before it recovers its logs
+   */
+  public static KafkaBroker start(
+      BrokerConfig config,
+      BrokerLifecycle.Connector connector,
+      Consumer<ServerMetricsReader> onMetrics,
+      BiConsumer<Lane, Throwable> onFailure,
+      Runnable onAllLogDirsFailed)
+      throws Exception {
+    KafkaBroker broker =
+        new KafkaBroker(config, new BrokerResourceManager(Clock.SYSTEM, onFailure), null);
+    broker.onMetrics = onMetrics;
+    return broker.startOrClose(connector, null, onAllLogDirsFailed);
   }
 
   /**
@@ -249,6 +273,7 @@ public final class KafkaBroker implements AutoCloseable {
             new BrokerNetworkLayer(config, eventLoops, codecs, auth, sharedPort, runtime.clock()));
     listeners = network.listeners();
     monitoring().start(eventLoops);
+    onMetrics.accept(monitoring());
     return network;
   }
 
@@ -316,6 +341,7 @@ public final class KafkaBroker implements AutoCloseable {
     DynamicBrokerConfig settings = new DynamicBrokerConfig(config.settings(), brokerId());
     await(settings.load(configs));
     settings.subscribe(network::onConfigChanged);
+    settings.subscribe(monitoring()::onConfigChanged);
     return new StoredState(unsupported, listenerReconfigurer, acls, settings);
   }
 
@@ -331,6 +357,7 @@ public final class KafkaBroker implements AutoCloseable {
       throws Exception {
     PartitionHeapCheck.run(directories, StateBudget.PROCESS, Runtime.getRuntime().maxMemory());
     monitoring().setState(BrokerState.RECOVERY);
+    monitoring().declare(directories.recovery()::declareMetrics);
     ReplicationService replication =
         new ReplicationService(config, lifecycle(), network.interBroker(), tiering);
     BrokerStorageLayer storage =
@@ -363,7 +390,13 @@ public final class KafkaBroker implements AutoCloseable {
     ReplicaStateChangeApplier replicas =
         storage.withStallProtection(
             coordinators.withCoordinatorLeadership(storage.replicaManager(), brokerId()));
-    return new DataLayers(replication, storage, reads, coordinators, replicas);
+    FollowerActivity followers =
+        new FollowerActivity(
+            config.replication(),
+            lifecycle().metadataCache(),
+            storage.partitions(),
+            runtime.clock());
+    return new DataLayers(replication, storage, reads, coordinators, replicas, followers);
   }
 
   private void reportDiskFailures(LogDirectories directories, Runnable onAllLogDirsFailed) {
@@ -398,11 +431,26 @@ public final class KafkaBroker implements AutoCloseable {
         partitions,
         new TxnVerifyingBatchAppender(coordinators.txnPartitionVerifier(), verifiesPartitions));
     apis.serveLogs(data.storage, data.replication.throttle("leader"), data.reads, clock);
+    network.apiTable().observe(Fetch.Request.class, data.followers::onFetch);
     apis.serveGroups(coordinators.groups().shards(), clock);
     apis.serveShareGroups(coordinators, partitions);
     new GroupProtocolGate(network.apiTable(), config, lifecycle().metadataCache()::image).install();
     apis.serveTransactions(coordinators, partitions, verifiesPartitions, clock);
     apis.serveAdmin(stored.listenerReconfigurer, stored.unsupported);
+    BrokerReporter reporter =
+        new BrokerReporter(
+            lifecycle(),
+            config,
+            new PortProbe(network.transport()),
+            data.storage,
+            data.followers,
+            () -> faults(data),
+            runtime.maintenanceLane());
+    new AdminApis(network.apiTable(), config, lifecycle().metadataCache())
+        .serveReports(
+            Map.of(
+                ReportCalls.NODE_KEY, reporter::ownReport,
+                ReportCalls.VOTERS_KEY, reporter::voterReports));
     apis.serveSecurity(stored.acls, auth().tokens());
     lifecycle().serveControlPlane(network.apiTable(), data.replicas, partitions);
     apis.serveTelemetry(monitoring().telemetry());
@@ -424,7 +472,14 @@ public final class KafkaBroker implements AutoCloseable {
     metadataCache.addImageListener(
         (before, after) ->
             stored.settings.onImage(
-                before, after, network.connectionQuotas(), data.storage.replicaManager()));
+                before,
+                after,
+                network.connectionQuotas(),
+                data.storage.replicaManager(),
+                lifecycle()::onApplyError));
+    metadataCache.addImageListener(
+        (before, after) ->
+            stored.settings.logHiddenValues(before, after, network.listeners()::advertised));
     CordonPublisher cordon =
         new CordonPublisher(lifecycle(), data.storage.logManager().directories());
     metadataCache.addImageListener(
@@ -502,6 +557,7 @@ public final class KafkaBroker implements AutoCloseable {
             config,
             lifecycle(),
             rejoin,
+            data.followers,
             this::faults,
             logCluster(network, data),
             runtime.maintenanceLane());
@@ -547,7 +603,10 @@ public final class KafkaBroker implements AutoCloseable {
    * callable from any thread.
    */
   public List<LocalFault> faults() {
-    DataLayers data = Objects.requireNonNull(dataLayers, "The broker has not started");
+    return faults(Objects.requireNonNull(dataLayers, "The broker has not started"));
+  }
+
+  private List<LocalFault> faults(DataLayers data) {
     List<LocalFault> faults = new ArrayList<>(data.storage.logManager().faults());
     LocalFault metadata = lifecycle().metadataFault();
     if (metadata != null) {

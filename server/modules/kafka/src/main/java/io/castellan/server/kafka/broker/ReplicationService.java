@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConnectionTimeouts;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.config.LogDirLimits;
 import io.castellan.server.config.ReplicationSettings;
@@ -60,8 +61,7 @@ final class ReplicationService implements AutoCloseable {
     BrokerClientConfig clientConfig =
         new BrokerClientConfig(
             "broker-" + metadataCache.brokerId() + "-fetcher",
-            (int) config.settings().getLong("socket.connection.setup.timeout.ms"),
-            settings.socketTimeoutMs(),
+            ConnectionTimeouts.ofBroker(config.settings(), "replica.socket.timeout.ms"),
             // A leader sends its first batch whole, however large it is (KIP-74).
             Math.max(
                 Math.max(config.sockets().requestMaxBytes(), LogCluster.MAX_BATCH_BYTES),
@@ -131,7 +131,8 @@ final class ReplicationService implements AutoCloseable {
             : new LogEndClient(
                 metadataCache.brokerId(),
                 recoveryTimeoutMs,
-                id -> followers.forBroker(metadataCache.image().broker(id))));
+                id -> followers.forBroker(metadataCache.image().broker(id)),
+                Clock.SYSTEM));
   }
 
   /**

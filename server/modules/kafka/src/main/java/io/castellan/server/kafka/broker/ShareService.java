@@ -6,6 +6,7 @@ import io.castellan.server.config.ShareStateSettings;
 import io.castellan.server.kafka.admin.AutoTopicCreationManager;
 import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
+import io.castellan.server.kafka.coordinator.AppendTimes;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
@@ -29,6 +30,10 @@ import io.castellan.server.kafka.store.TopicStore;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricLabels;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.PerEntityMetrics;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.HashMap;
 import java.util.List;
@@ -41,7 +46,9 @@ import java.util.Set;
  * is handled by the group coordinator.
  */
 final class ShareService implements AutoCloseable {
-  private static final int CONNECT_TIMEOUT_MS = 10_000;
+  static final MBeanNamePrefix COORDINATOR =
+      new MBeanNamePrefix("kafka.server", "share-coordinator-metrics");
+
   private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
   private static final int CREATION_BACKOFF_MS = 5_000;
 
@@ -49,6 +56,7 @@ final class ShareService implements AutoCloseable {
   private final CoordinatorRouter<ShareCoordinatorShard> shards;
   private final PerBrokerClientCache<RemoteShareCoordinatorClient> stateClients;
   private final PerBrokerClientCache<BrokerClient> brokerClients;
+  private final HostedPartitionRegistry partitions;
   private final ShareStatePersister store;
   private final SharePartitionManager sharePartitionManager;
   private final PartitionHighWatermarkLookup logEnds;
@@ -67,7 +75,7 @@ final class ShareService implements AutoCloseable {
       TopicStore topicStore,
       InterBrokerTransport interBroker) {
     MetadataCache metadataCache = host.metadataCache();
-    HostedPartitionRegistry partitions = host.partitions();
+    this.partitions = host.partitions();
     ShareStateSettings state = config.shareState();
     CoordinatorLog log =
         new LocalCoordinatorLog(
@@ -89,8 +97,7 @@ final class ShareService implements AutoCloseable {
     BrokerClientConfig clientConfig =
         new BrokerClientConfig(
             RemoteShareCoordinatorClient.CLIENT_ID,
-            CONNECT_TIMEOUT_MS,
-            2 * state.writeTimeoutMs(),
+            interBroker.timeouts().waitingAtMost(2 * state.writeTimeoutMs()),
             MAX_RESPONSE_BYTES);
 
     this.stateClients =
@@ -176,6 +183,39 @@ final class ShareService implements AutoCloseable {
 
   CoordinatorRuntime<ShareCoordinatorShard> runtime() {
     return runtime;
+  }
+
+  /** Declares the metrics. {@code mbean} has those of the coordinator that have no labels. */
+  void declareMetrics(
+      MetricRegistry registry, PerEntityMetrics<?> mbean, CoordinatorRuntimeMetrics runtimes) {
+    sharePartitionManager.declareMetrics(registry);
+    AppendTimes times = runtimes.declare(mbean, COORDINATOR, ShareGroupStateTopic.NAME, runtime);
+    mbean.counter(
+        COORDINATOR.attribute("write-total", "Writes of share state"),
+        "",
+        unused -> times.committed.read().count());
+    mbean.gauge(
+        COORDINATOR.attribute("write-latency-avg", "Their recent mean time, in milliseconds"),
+        unused -> times.committed.read().recentMean() / 1000);
+    mbean.gauge(
+        COORDINATOR.attribute("write-latency-max", "Their recent longest time, in milliseconds"),
+        unused -> times.committed.read().percentile(1) / 1000.0);
+    registry
+        .forEach(
+            () ->
+                partitions.ofTopic(ShareGroupStateTopic.NAME).stream()
+                    .filter(each -> each.role().isLeader())
+                    .toList(),
+            each ->
+                MetricLabels.of(
+                    "topic",
+                    ShareGroupStateTopic.NAME,
+                    "partition",
+                    Integer.toString(each.topicPartition().partition())))
+        .gauge(
+            COORDINATOR.attribute(
+                "last-pruned-offset", "The offset below which a `partition`'s records are deleted"),
+            each -> each.view().logStartOffset());
   }
 
   @Override

@@ -16,6 +16,7 @@ import io.castellan.server.kafka.tier.metadata.MetadataConfig;
 import io.castellan.server.kafka.tier.metadata.MetadataLogin;
 import io.castellan.server.kafka.tier.metadata.RemoteLogMetadata;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -84,10 +85,11 @@ final class TieringService implements RemoteLogService {
 
   private RemoteLogMetadata.Dialer dialer(BrokerLogCluster cluster, String role) {
     MetadataLogin login = MetadataLogin.of(fileSettings, role);
+    Map<String, String> keys = MetadataLogin.clientKeys(fileSettings, role);
     try {
       return login == null
-          ? cluster::client
-          : cluster.clientsAs(login.listener(), login.security())::apply;
+          ? (brokerId, clientId) -> cluster.client(brokerId, clientId, keys)
+          : cluster.clientsAs(login.listener(), login.security(), keys)::apply;
     } catch (IOException | ConfigException e) {
       throw new ConfigException(metadataConfig.prefix() + "*: " + e.getMessage());
     }

@@ -11,6 +11,7 @@ import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
+import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
 import io.castellan.server.kafka.txn.core.TxnCoordinatorOptions;
@@ -21,12 +22,6 @@ import java.util.function.Supplier;
 
 /** Creates and wires the transaction coordinator. */
 final class TransactionCoordinatorService {
-  /**
-   * How long a write to the transaction log waits for replication. The value equals the default of
-   * {@code request.timeout.ms}.
-   */
-  static final int WRITE_TIMEOUT_MS = 30_000;
-
   private final CoordinatorRuntime<TransactionCoordinatorShard> runtime;
   private final CoordinatorRouter<TransactionCoordinatorShard> shards;
   private final Supplier<ClusterImage> cluster;
@@ -37,12 +32,15 @@ final class TransactionCoordinatorService {
    *
    * @param appender writes markers to the partitions that this broker leads
    * @param markerClients send the other markers to the leaders of their partitions
+   * @param writeTimeoutMs how long a write to the transaction log waits for replication
    */
   TransactionCoordinatorService(
       BrokerConfig config,
       CoordinatorRuntimeManager host,
+      ProducerIdManager producerIds,
       TxnMarkerAppender appender,
-      PerBrokerClientCache<TxnMarkerChannel> markerClients) {
+      PerBrokerClientCache<TxnMarkerChannel> markerClients,
+      int writeTimeoutMs) {
     this.cluster = host.metadataCache()::image;
     TransactionSettings limits = config.transactions();
     TxnCoordinatorOptions settings =
@@ -64,7 +62,7 @@ final class TransactionCoordinatorService {
             TransactionStateTopic.NAME,
             host.partitions(),
             PartitionAppendRequest.ACKS_ALL,
-            WRITE_TIMEOUT_MS,
+            writeTimeoutMs,
             limits.loadBufferBytes());
     this.runtime =
         host.createRuntime(
@@ -73,7 +71,8 @@ final class TransactionCoordinatorService {
                 new TransactionCoordinatorShard(
                     settings,
                     markers,
-                    this::isTransactionVersionFinalized,
+                    id -> supplyProducerId(producerIds, id),
+                    this::transactionVersion,
                     host.state(),
                     host.loadGuard()),
             log,
@@ -82,12 +81,19 @@ final class TransactionCoordinatorService {
         new CoordinatorRouter<>(runtime, () -> host.partitionCount(TransactionStateTopic.NAME));
   }
 
-  /**
-   * Returns whether the {@code transaction.version} feature is finalized, which means that all
-   * brokers can read the newer transaction log record format.
-   */
-  private boolean isTransactionVersionFinalized() {
-    return cluster.get().features().levels().containsKey(ClusterFeatures.TRANSACTION_VERSION);
+  private void supplyProducerId(ProducerIdManager producerIds, String transactionalId) {
+    producerIds.next(
+        id -> {
+          if (id != null) {
+            shards.resume(
+                transactionalId,
+                (shard, nowMs, out) -> shard.onProducerId(transactionalId, id, nowMs, out));
+          }
+        });
+  }
+
+  private int transactionVersion() {
+    return cluster.get().features().levels().getOrDefault(ClusterFeatures.TRANSACTION_VERSION, 0);
   }
 
   /** Returns the router that finds the coordinator shard for a transactional ID. */

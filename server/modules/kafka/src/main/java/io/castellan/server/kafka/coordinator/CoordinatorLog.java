@@ -32,6 +32,16 @@ public interface CoordinatorLog {
   void append(
       int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted);
 
+  /** Also runs {@code whenWritten} if the batch is in the local log before it is committed. */
+  default void append(
+      int partition,
+      int leaderEpoch,
+      ByteBuf batch,
+      Runnable whenWritten,
+      BiConsumer<ErrorCode, Long> whenCommitted) {
+    append(partition, leaderEpoch, batch, whenCommitted);
+  }
+
   /**
    * Reads the log from its start up to the end that it has at the time of the call. Blocks the
    * calling thread on disk I/O.

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,6 +61,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private final Compression compression;
   private final Map<Integer, PartitionContext> contexts = new ConcurrentHashMap<>();
   private final ConcurrentSummaryMetric loadTimes = new ConcurrentSummaryMetric();
+  private volatile @Nullable AppendTimes appendTimes;
 
   /**
    * An operation on a coordinator shard, which is the state of one partition of the coordinator's
@@ -72,12 +74,12 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
 
   private record Marker(long producerId, long offset, boolean committed) {}
 
-  /** The runtime state of one partition. Owned by its lane. */
+  /** The runtime state of one partition. Owned by its lane; metrics read the volatile fields. */
   private final class PartitionContext {
     final int partition;
     final Lane lane;
     int leaderEpoch = ANY_EPOCH;
-    boolean loading;
+    volatile boolean loading;
 
     /** What requests get while the shard is loading. */
     ErrorCode loadError = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
@@ -87,9 +89,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
      */
     int loadGeneration;
 
-    int failedLoads;
+    volatile int failedLoads;
     CoordinatorTimer timer;
-    @Nullable S shard;
+    volatile @Nullable S shard;
     PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
 
     /**
@@ -235,7 +237,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    * error was transient or the log contents have changed.
    */
   private void scheduleReload(PartitionContext context, ErrorCode outcome) {
-    long backoffMs = BACKOFF.delayMs(++context.failedLoads);
+    int failures = context.failedLoads + 1;
+    context.failedLoads = failures;
+    long backoffMs = BACKOFF.delayMs(failures);
     // Clients would retry CORRUPT_MESSAGE from a coordinator silently.
     context.loadError =
         outcome == ErrorCode.CORRUPT_MESSAGE
@@ -330,6 +334,22 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   /** Returns a summary of the partition load times in milliseconds. Thread-safe. */
   public SummaryMetricSnapshot loadTimes() {
     return loadTimes.read();
+  }
+
+  /** Returns the number of partitions in a state: active, loading or failed. Thread-safe. */
+  public long partitionCount(String state) {
+    return contexts.values().stream()
+        .filter(
+            each ->
+                each.shard != null
+                    ? state.equals("active")
+                    : each.loading && state.equals(each.failedLoads == 0 ? "loading" : "failed"))
+        .count();
+  }
+
+  /** Records from now on how long each append takes. Thread-safe. */
+  public void timeAppends(AppendTimes times) {
+    appendTimes = times;
   }
 
   /** Returns the number of unreadable records skipped since startup. Thread-safe. */
@@ -503,10 +523,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
         continue;
       }
       long writtenMs = context.lane.clock().wallClockMs();
-      shardLog.append(
-          context.partition,
-          context.leaderEpoch,
-          encode(append, writtenMs),
+      BiConsumer<ErrorCode, Long> whenCommitted =
           (error, offset) ->
               context.lane.execute(
                   () -> {
@@ -519,7 +536,15 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
                       onWritten(context.openTransactions, append, offset, writtenMs);
                     }
                     onAppended(context, shard, append, outcome);
-                  }));
+                  });
+      ByteBuf batch = encode(append, writtenMs);
+      AppendTimes times = appendTimes;
+      if (times == null) {
+        shardLog.append(context.partition, context.leaderEpoch, batch, whenCommitted);
+      } else {
+        AppendTimes.Timer timer = times.new Timer(context.lane.clock(), whenCommitted);
+        shardLog.append(context.partition, context.leaderEpoch, batch, timer::onWritten, timer);
+      }
     }
   }
 

@@ -62,6 +62,16 @@ public final class LocalCoordinatorLog implements CoordinatorLog {
   @Override
   public void append(
       int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted) {
+    append(partition, leaderEpoch, batch, () -> {}, whenCommitted);
+  }
+
+  @Override
+  public void append(
+      int partition,
+      int leaderEpoch,
+      ByteBuf batch,
+      Runnable whenWritten,
+      BiConsumer<ErrorCode, Long> whenCommitted) {
     PartitionHandle handle = partitions.find(topic, partition);
     if (handle == null) {
       batch.release();
@@ -75,6 +85,8 @@ public final class LocalCoordinatorLog implements CoordinatorLog {
             acks,
             timeoutMs,
             leaderEpoch,
+            null,
+            whenWritten,
             result -> {
               batch.release();
               whenCommitted.accept(result.error(), result.firstOffset());

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
 import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -149,7 +150,7 @@ public final class ClassicGroupRequestRouter {
     }
     return result -> {
       if (result.error() == ErrorCode.NONE) {
-        metrics.onRebalanceCompleted();
+        metrics.onRebalanceCompleted(GroupKind.CLASSIC);
       }
       callback.accept(result);
     };

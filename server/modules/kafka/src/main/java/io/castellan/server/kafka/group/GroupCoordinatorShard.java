@@ -81,7 +81,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
     this.retentionCheckMs = retentionCheckMs;
     this.creationCheck = creationCheck;
     GroupCoordinatorOptions options = classicFactory.options();
-    this.groups = new GroupRegistry(classicFactory, factories, stateBudget);
+    this.groups = new GroupRegistry(classicFactory, factories, stateBudget, metrics);
     this.commits = new OffsetCommitManager(groups, pending, options, metrics);
     this.deletions = new GroupDeletionManager(groups, pending, options, metrics);
     this.metadataBudget = budget.new Account(groups);

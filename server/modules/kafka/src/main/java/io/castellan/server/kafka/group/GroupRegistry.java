@@ -28,6 +28,7 @@ final class GroupRegistry {
   private final Map<GroupKind, ModernGroup.Factory> factories;
   private final Map<String, GroupAndCommittedOffsets> groups = new HashMap<>();
   private final GroupBudget budget;
+  private final GroupMetricsListener metrics;
 
   /**
    * The last epochs of deleted groups, oldest first, by the hash of the id. A collision only raises
@@ -47,7 +48,9 @@ final class GroupRegistry {
   GroupRegistry(
       ClassicGroupFactory classicFactory,
       Map<GroupKind, ModernGroup.Factory> factories,
-      GroupBudget budget) {
+      GroupBudget budget,
+      GroupMetricsListener metrics) {
+    this.metrics = metrics;
     this.budget = budget;
     this.classicFactory = classicFactory;
     this.factories = factories;
@@ -119,6 +122,11 @@ final class GroupRegistry {
           @Override
           public void replaceWith(Group successor) {
             schedule(put(successor));
+          }
+
+          @Override
+          public void onRebalance(GroupKind rebalanced) {
+            metrics.onRebalanceCompleted(rebalanced);
           }
 
           @Override

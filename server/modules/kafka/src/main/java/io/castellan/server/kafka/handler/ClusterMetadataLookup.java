@@ -28,6 +28,14 @@ public interface ClusterMetadataLookup {
   boolean exists(String topic, int partition);
 
   /**
+   * Returns whether this broker is out of contact with the controller or ZooKeeper, so that its
+   * partitions may have other leaders by now.
+   */
+  default boolean isCutOff() {
+    return false;
+  }
+
+  /**
    * Selects a preferred read replica in the consumer's rack (KIP-392).
    *
    * @param brokers the candidate replicas, which have the requested records

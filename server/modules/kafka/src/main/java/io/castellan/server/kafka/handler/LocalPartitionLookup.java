@@ -3,8 +3,10 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.partition.BrokerTopicMetrics;
+import io.castellan.server.kafka.partition.BrokerTopicStats;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionHandle;
+import io.castellan.server.kafka.partition.PartitionRole;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -73,9 +75,24 @@ public final class LocalPartitionLookup {
     return error == ErrorCode.NONE ? failed.error() : error;
   }
 
+  /** Returns whether another broker may have become the leader without this one's knowledge. */
+  public boolean mayBeReplaced(PartitionRole role) {
+    return role.replicas().size() > 1 && cluster.isCutOff();
+  }
+
   /** Returns the traffic counters that a request for this topic updates. */
   public BrokerTopicMetrics metrics(@Nullable String topic) {
     return registry.topicStats().topic(topic);
+  }
+
+  public BrokerTopicStats stats() {
+    return registry.topicStats();
+  }
+
+  /** Returns whether a reassignment is adding a broker to a partition that this one hosts. */
+  public boolean isAdding(String topic, int partition, int brokerId) {
+    PartitionHandle found = registry.find(topic, partition);
+    return found != null && found.role().addingReplicas().contains(brokerId);
   }
 
   /** Reports that one of a partition's files could not be read. */

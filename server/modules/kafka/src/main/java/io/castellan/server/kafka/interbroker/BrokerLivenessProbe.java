@@ -1,37 +1,28 @@
 package io.castellan.server.kafka.interbroker;
 
+import io.castellan.server.kafka.controller.core.EarlyFailover;
+import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.lane.Lane;
 
 /**
- * Detects that a broker's process is down before its ZooKeeper session expires. Owned by a lane.
+ * Keeps a connection between the controller and a broker open, in ZooKeeper mode. Owned by a lane.
  *
- * <p>When a process is killed, its connections close at once and its host refuses new ones, but its
- * session lasts until the timeout. Detecting the refused connections lets the controller move
- * leadership without waiting for that timeout. A false positive is as harmless as a session expiry,
- * because epochs fence a broker that is still alive.
+ * <p>That serves {@link EarlyFailover} at both ends. This end notices at once when the other's port
+ * begins to refuse connections, and the other end sees that this process is running.
  */
 public final class BrokerLivenessProbe {
-  /**
-   * The number of refused connections after which the broker is considered down. A single refusal
-   * may come from a broker that is just about to listen.
-   */
-  private static final int REFUSAL_THRESHOLD = 2;
-
   private static final int RETRY_MS = 50;
   private static final int SLOW_RETRY_MS = 500;
 
-  /** Is notified, on the probe's lane, when the broker goes down or recovers. */
+  /** Is notified on the probe's lane. */
   public interface LivenessListener {
-    /** Called when the broker refuses connections. */
-    void onDown();
+    /** Called for each connection that the broker's port refuses. */
+    void onRefused();
 
-    /**
-     * Called when a broker that was reported down responds again and is not known to have
-     * restarted.
-     */
-    void onRecovered();
+    /** Called when the broker responds on a new connection. */
+    void onResponded();
   }
 
   private final BrokerClient client;
@@ -39,22 +30,23 @@ public final class BrokerLivenessProbe {
   private final LivenessListener listener;
 
   /**
-   * The end of the startup grace period, on {@link Lane#clock()}. Until then, refused connections
-   * do not mark a broker as down if it has never responded.
+   * The end of the startup grace period, on {@link Lane#clock()}. Until then, refusals are not
+   * reported if the broker has never responded.
    */
   private final long graceDeadlineMs;
 
   private boolean everResponded;
-  private int refusals;
+  private boolean failing;
   private boolean probing;
   private boolean stopped;
 
   /**
    * Starts probing the broker.
    *
-   * @param startupGraceMs how long to wait for the broker's first response before it may be
-   *     reported as down. Pass {@link Long#MAX_VALUE} to wait forever, so that a wrong address
-   *     cannot make a healthy broker look dead
+   * @param client has this broker's id as its client id
+   * @param startupGraceMs how long to wait for the broker's first response before refusals are
+   *     reported. Pass {@link Long#MAX_VALUE} to wait forever, so that a wrong address cannot make
+   *     a healthy broker look dead
    */
   public BrokerLivenessProbe(
       BrokerClient client, Lane lane, long startupGraceMs, LivenessListener listener) {
@@ -69,12 +61,17 @@ public final class BrokerLivenessProbe {
     probe();
   }
 
-  /** Returns whether the broker is currently considered down. */
-  public boolean isDown() {
-    return refusals >= REFUSAL_THRESHOLD;
+  /**
+   * Returns the broker whose probe an ApiVersions request is, or -1. Clients may have a number as
+   * their id too, but they use later versions.
+   */
+  public static int senderOf(RequestContext context) {
+    return context.version() == 0 && context.clientId().matches("[0-9]{1,9}")
+        ? Integer.parseInt(context.clientId())
+        : -1;
   }
 
-  /** Stops probing the broker and reporting whether it is up or down. */
+  /** Stops probing the broker and reporting. */
   public void stop() {
     stopped = true;
   }
@@ -89,35 +86,27 @@ public final class BrokerLivenessProbe {
   }
 
   private void onAlive() {
-    boolean wasDown = isDown();
     probing = false;
+    failing = false;
     everResponded = true;
-    refusals = 0;
-    if (wasDown && !stopped) {
-      listener.onRecovered();
+    if (!stopped) {
+      listener.onResponded();
     }
   }
 
   private void onFailure(BrokerException failure) {
-    if (failure.kind() != BrokerException.Kind.CONNECTION_REFUSED) {
-      // Only a refused connection shows that the broker is down.
-      scheduleProbe(SLOW_RETRY_MS);
-      return;
+    if (failure.kind() == BrokerException.Kind.CONNECTION_REFUSED
+        && (everResponded || lane.clock().monotonicMs() >= graceDeadlineMs)
+        && !stopped) {
+      listener.onRefused();
     }
-    refusals += everResponded || lane.clock().monotonicMs() >= graceDeadlineMs ? 1 : 0;
-    if (refusals == REFUSAL_THRESHOLD && !stopped) {
-      listener.onDown();
-    }
-    scheduleProbe(refusals < REFUSAL_THRESHOLD ? RETRY_MS : SLOW_RETRY_MS);
-  }
-
-  private void scheduleProbe(int delayMs) {
     var unused =
         lane.schedule(
-            delayMs,
+            failing ? SLOW_RETRY_MS : RETRY_MS,
             () -> {
               probing = false;
               probe();
             });
+    failing = true;
   }
 }

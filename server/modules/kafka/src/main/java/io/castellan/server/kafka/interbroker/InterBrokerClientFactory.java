@@ -26,6 +26,11 @@ public final class InterBrokerClientFactory {
     this.codecs = codecs;
   }
 
+  /** Returns the transport of the connections to a listener. */
+  public NettyTransport transport(String listener) {
+    return transports.apply(listener);
+  }
+
   /** Returns a new, unconnected client for the endpoint. */
   public BrokerClient newClient(BrokerEndpoint endpoint, BrokerClientConfig config) {
     NettyTransport transport = transports.apply(endpoint.listener());

@@ -185,7 +185,7 @@ final class ControllerListenerConfig implements ConfigStore.NodeCheck, AutoClose
     } catch (ConfigException e) {
       isRejected = true;
       log.error(
-          "The controller listener keeps its previous config, because its dynamic config is unusable: {}. Correct or delete the value with kafka-configs.sh before the next restart",
+          "The controller listener keeps its previous config, because its dynamic config is unusable: {}. Correct or delete the value with castellan config before the next restart",
           e.getMessage());
     }
     if ((isRejected || security.isDegraded()) && !timer.isShutdown()) {

@@ -5,8 +5,10 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.kafka.protocol.message.AlterPartition;
 import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.message.BrokerHeartbeat;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.Envelope;
+import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.config.AuthorizerSettings;
@@ -30,6 +32,7 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.network.Authorizer;
 import io.castellan.server.kafka.network.EnvelopeHandler;
+import io.castellan.server.kafka.network.InboundConnections;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaListener;
 import io.castellan.server.kafka.network.ListenerContext;
@@ -57,6 +60,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The controller listeners, and the table of the APIs that they serve. */
 final class ControllerServer implements AutoCloseable {
@@ -68,6 +72,7 @@ final class ControllerServer implements AutoCloseable {
   private final Authorizer authorizer;
   private final List<KafkaListener> listeners = new ArrayList<>();
   private final Closer resources = new Closer();
+  private @Nullable ListenerContext bound;
 
   ControllerServer(
       BrokerConfig config, QuorumController controller, Codecs codecs, BooleanSupplier caughtUp) {
@@ -106,11 +111,22 @@ final class ControllerServer implements AutoCloseable {
     return registry;
   }
 
+  /** Returns what the listeners share. Call after {@link #bind}. */
+  ListenerContext context() {
+    return requireNonNull(bound);
+  }
+
   /** Fills the table. Admin requests have the handlers that a broker has in ZooKeeper mode. */
   void serve(
       RaftClient raft, Supplier<FinalizedFeatures> features, BrokerProbes probes, Lane lane) {
     raft.serve(registry);
-    controller.serve(registry, probes::onHeartbeat);
+    controller.serve(registry);
+    registry.observe(
+        BrokerHeartbeat.Request.class,
+        (context, request) -> probes.onRequest(context, request.brokerId()));
+    registry.observe(
+        Fetch.Request.class,
+        (context, request) -> probes.onRequest(context, InboundConnections.senderOf(request)));
     MetadataCache cache = controller.cache();
     AdminApis admin = new AdminApis(registry, config, cache);
     admin.serveTopics(controller.topics(), controller);
@@ -170,6 +186,7 @@ final class ControllerServer implements AutoCloseable {
                 PartialFrameCounter.newLimit(
                     sockets.requestMaxBytes(), PlatformDependent.maxDirectMemory()))
             .with(authorizer, ClientQuotaManager.none());
+    bound = context;
     Map<String, HostPort> advertised = new LinkedHashMap<>(settings.advertisedEndpoints());
     for (Endpoint endpoint : settings.listeners().bound()) {
       KafkaListener listener =

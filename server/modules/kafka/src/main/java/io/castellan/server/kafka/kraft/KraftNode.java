@@ -10,8 +10,14 @@ import io.castellan.kafka.protocol.metadata.MetadataRecord;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConnectionTimeouts;
+import io.castellan.server.config.FailoverSettings;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KraftSettings;
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
+import io.castellan.server.config.dynamic.HiddenValues;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.health.HealthSource;
 import io.castellan.server.health.QuorumView;
@@ -19,7 +25,7 @@ import io.castellan.server.health.StopRule;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
-import io.castellan.server.kafka.common.LocalFault;
+import io.castellan.server.kafka.broker.AdminApis;
 import io.castellan.server.kafka.format.BootstrapRecords;
 import io.castellan.server.kafka.kraft.broker.KraftBrokerLifecycle;
 import io.castellan.server.kafka.kraft.broker.MetadataSource;
@@ -29,7 +35,11 @@ import io.castellan.server.kafka.kraft.client.ControllerFinder;
 import io.castellan.server.kafka.kraft.controller.QuorumController;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.membership.QuorumVoters;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
+import io.castellan.server.kafka.metrics.ControllerMetrics;
+import io.castellan.server.kafka.metrics.LinuxDiskIoMetrics;
+import io.castellan.server.kafka.metrics.NodeMetrics;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.raft.CommittedOffsetFile;
 import io.castellan.server.kafka.raft.KafkaRaftClient;
@@ -43,6 +53,7 @@ import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.MetadataCalls;
+import io.castellan.server.kafkaclient.admin.ReportCalls;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
@@ -51,15 +62,18 @@ import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.net.PortProbe;
 import io.castellan.server.storage.DirectoryLock;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -79,16 +93,20 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
   private static final int SHUTDOWN_TIMEOUT_MS = 5_000;
   private static final String NO_QUORUM = "the controller quorum has no leader";
 
+  private final long startNanos = System.nanoTime();
   private final KraftSettings settings;
+  private final Settings staticConfig;
   private final Closer resources;
   private final PartitionReplicationStats stats = new PartitionReplicationStats();
   private final NettyTransport transport;
   private final Lane lane;
   private final RaftClient raft;
   private final @Nullable QuorumController controller;
+  private final @Nullable ControllerServer server;
   private final MetadataLoader loader;
   private final ControllerFinder controllers;
   private final ControllerChannel healthChannel;
+  private final VoterSurvey survey;
   private final PreviousRun previousRun;
   private final ControllerListenerConfig listenerConfig;
   private volatile ChannelSecurityInitializer outgoing = ChannelSecurityInitializer.NONE;
@@ -96,6 +114,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
   private KraftNode(BrokerConfig config, Closer resources, BiConsumer<Lane, Throwable> onFailure)
       throws IOException {
     this.settings = requireNonNull(config.kraft());
+    this.staticConfig = config.settings();
     this.resources = resources;
     // A broker has locked its log directories already.
     if (!settings.isBroker()
@@ -120,6 +139,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     lane.markBlocking();
     lane.markVital();
     lane.start();
+    ConnectionTimeouts timeouts = ConnectionTimeouts.ofBroker(config.settings());
     BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients =
         (address, client) ->
             new BrokerClient(
@@ -128,8 +148,13 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
                 codecs,
                 address.host(),
                 address.port(),
-                client);
-    raft = KafkaRaftClient.open(raftConfig(settings), found.files(), lane, clients);
+                client.onNode(timeouts));
+    raft =
+        KafkaRaftClient.open(
+            raftConfig(settings, FailoverSettings.of(config.settings()).early()),
+            found.files(),
+            lane,
+            clients);
     resources.add(this::leaveQuorum);
     QuorumController role =
         settings.isController()
@@ -152,7 +177,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     loader.subscribe(() -> listenerConfig.onImage(loader.image().cluster()), () -> {});
     // Each client takes this when it is created, so it is set before Raft starts to connect.
     outgoing = listenerConfig.connecting();
-    ControllerServer server =
+    server =
         role == null
             ? null
             : resources.add(new ControllerServer(config, role, codecs, loader.caughtUp()::isDone));
@@ -170,6 +195,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
                 lane,
                 "health-" + settings.nodeId(),
                 settings.quorum().requestTimeoutMs()));
+    survey = new VoterSurvey(settings, controllers, new PortProbe(transport));
     if (role != null && server != null) {
       startController(config, role, server);
     }
@@ -217,10 +243,11 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
         new KraftBrokerLifecycle(
             config,
             resources.add(start(config, onFailure)),
+            clientFactory,
             resources.startVitalLane("controller"));
   }
 
-  private static RaftConfig raftConfig(KraftSettings settings) {
+  private static RaftConfig raftConfig(KraftSettings settings, boolean earlyFailover) {
     KraftSettings.Quorum quorum = settings.quorum();
     KraftSettings.MetadataLog files = settings.log();
     return new RaftConfig(
@@ -232,6 +259,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
             settings.staticVoters(),
             settings.bootstrapServers(),
             quorum.autoJoin(),
+            earlyFailover,
             quorum.electionTimeoutMs(),
             quorum.electionBackoffMaxMs(),
             quorum.fetchTimeoutMs(),
@@ -252,6 +280,8 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     role.configs().setNodeCheck(listenerConfig);
     BrokerProbes probes = new BrokerProbes(config, transport, role, lane);
     server.serve(raft, this::features, probes, lane);
+    new AdminApis(server.registry(), config, role.cache())
+        .serveReports(Map.of(ReportCalls.NODE_KEY, survey::ownReport));
     ControllerChannel channel =
         resources.add(
             new ControllerChannel(
@@ -259,9 +289,9 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
                 lane,
                 "controller-" + settings.nodeId(),
                 settings.quorum().requestTimeoutMs()));
+    Map<String, HostPort> endpoints = server.bind(transport, listenerConfig);
     ControllerRegistrar registrar =
-        new ControllerRegistrar(
-            settings, server.bind(transport, listenerConfig), loader::image, channel, lane);
+        new ControllerRegistrar(settings, endpoints, loader::image, channel, lane);
     loader.subscribe(
         () -> {
           registrar.check();
@@ -271,7 +301,36 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
           channel.onLeaderChange();
           probes.suspectAll();
         });
+    if (!settings.isBroker()) {
+      logHiddenValues(config.settings());
+    }
     server.accept();
+  }
+
+  /**
+   * Warns about the values in the file that a default of the cluster overrides, as a broker does.
+   */
+  private void logHiddenValues(Settings file) {
+    HiddenValues hidden = new HiddenValues(Integer.toString(settings.nodeId()));
+    AtomicReference<Map<String, String>> checked = new AtomicReference<>(Map.of());
+    loader.subscribe(
+        () -> {
+          Map<String, String> defaults = image().cluster().config(ConfigEntity.ALL_BROKERS);
+          if (!defaults.equals(checked.getAndSet(defaults))) {
+            // The other defaults have no effect on a controller, and its file may be the brokers'.
+            Map<String, String> used = new HashMap<>(defaults);
+            used.keySet()
+                .retainAll(Set.of("min.insync.replicas", "unclean.leader.election.enable"));
+            hidden
+                .newWarnings(
+                    BrokerConfigLayers.withoutInvalid(file, used, Map.of(), problem -> {}),
+                    image().hasElr(),
+                    "BROKER:PORT", // No broker may have registered yet.
+                    false)
+                .forEach(log::warn);
+          }
+        },
+        () -> {});
   }
 
   private void warnWhileWaiting() {
@@ -286,6 +345,10 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
     }
   }
 
+  Settings staticConfig() {
+    return staticConfig;
+  }
+
   NettyTransport transport() {
     return transport;
   }
@@ -293,7 +356,7 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
   @Override
   public @Nullable String reasonNotReady() {
     if (raft.isDiskFull()) {
-      return new LocalFault(LocalFault.Kind.METADATA_FULL, settings.metadataDir()).toString();
+      return survey.diskFull();
     }
     return raft.hasQuorum() ? null : NO_QUORUM;
   }
@@ -302,27 +365,47 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
   public CompletableFuture<StopVerdict> canStop() {
     List<Integer> voters = raft.voters().ids();
     if (!raft.hasQuorum()) {
-      return completedFuture(StopVerdict.unknown(NO_QUORUM));
+      return completedFuture(
+          StopVerdict.unknown(
+              "this node has no contact with a leader of the controller quorum. Either there is none, or its own links are broken"));
     } else if (voters.size() == 1 || !voters.contains(settings.nodeId())) {
       return completedFuture(StopRule.majority(settings.nodeId(), voters, voters));
     }
-    CompletableFuture<StopVerdict> verdict = new CompletableFuture<>();
+    CompletableFuture<DescribeQuorum.Response> quorum = new CompletableFuture<>();
     Runnable describe =
         () ->
             healthChannel.send(
                 MetadataCalls.quorum(),
                 DescribeQuorum.Response::errorCode,
                 settings.quorum().requestTimeoutMs(),
-                response -> verdict.complete(QuorumView.canStop(settings.nodeId(), response)),
-                verdict::completeExceptionally);
+                quorum::complete,
+                quorum::completeExceptionally);
     // After this delay, only the voters that have fetched since the question count as caught up.
     lane.execute(() -> lane.schedule(QuorumView.MAX_VOTER_LAG_MS, describe));
-    return verdict;
+    StopVerdict brokers =
+        settings.isBroker() || !isActiveController()
+            ? StopVerdict.SAFE
+            : StopVerdict.unchecked(
+                "whether the brokers reach the other controllers, because a controller cannot ask them. castellan health --can-stop does");
+    return quorum.thenCombine(
+        survey.reports(),
+        (response, reports) ->
+            QuorumView.canStop(settings.nodeId(), response, reports).and(brokers));
+  }
+
+  @Override
+  public QuorumVoters voters() {
+    return survey;
   }
 
   @Override
   public MetadataImage image() {
     return loader.image();
+  }
+
+  @Override
+  public long timestampMs() {
+    return loader.timestampMs();
   }
 
   @Override
@@ -392,12 +475,17 @@ public final class KraftNode implements MetadataSource, HealthSource, AutoClosea
         type.metric("CurrentControllerId", "The leader of the controller quorum, or -1"),
         () -> raft.leader().leaderId());
     if (controller != null) {
-      controller.declareMetrics(registry);
-      registry.gauge(
-          new MBeanNamePrefix("kafka.controller", "ControllerEventManager")
-              .metric("EventQueueSize", "Tasks that wait for the controller thread"),
-          lane::depth);
+      controller.declareMetrics(registry, raft.stats(), loader::timestampMs);
+      ControllerMetrics.declareEventQueue(registry, lane);
     }
+  }
+
+  /** Declares the metrics that the broker reports for the node, if it has one. */
+  void declareOwnMetrics(MetricRegistry registry, long startedMs) {
+    NodeMetrics.declareIdentity(
+        registry, NodeMetrics.CONTROLLER, settings.nodeId(), settings::clusterId, startedMs);
+    LinuxDiskIoMetrics.declare(registry, NodeMetrics.CONTROLLER);
+    requireNonNull(server).context().declareMetrics(registry, "Controller", transport, startNanos);
   }
 
   private void leaveQuorum() throws InterruptedException, ExecutionException, TimeoutException {

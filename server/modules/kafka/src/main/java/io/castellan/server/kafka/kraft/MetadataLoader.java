@@ -43,6 +43,7 @@ final class MetadataLoader implements RaftListener {
   private final List<Runnable> leaderListeners = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Void> caughtUp = new CompletableFuture<>();
   private volatile MetadataImage image;
+  private volatile long timestampMs;
 
   MetadataLoader(
       KraftSettings settings,
@@ -105,6 +106,11 @@ final class MetadataLoader implements RaftListener {
     return image;
   }
 
+  /** Returns when the last record of {@link #image} was appended. Thread-safe. */
+  long timestampMs() {
+    return timestampMs;
+  }
+
   boolean wasDeleted(Uuid topicId) {
     return replay.wasDeleted(topicId);
   }
@@ -150,6 +156,7 @@ final class MetadataLoader implements RaftListener {
               + next.tokens().values().stream().mapToLong(TokenRecords::sizeOf).sum());
     }
     image = next;
+    timestampMs = raft.stats().timestampMs();
     if (controller != null) {
       controller.onImage(next);
     }
@@ -194,6 +201,7 @@ final class MetadataLoader implements RaftListener {
 
   @Override
   public void onFailure(RuntimeException cause) {
+    raft.stats().loadErrors.increment();
     if (!caughtUp.completeExceptionally(
         new BrokerClusterJoinException(String.valueOf(cause.getMessage())))) {
       throw cause; // Stops the lane, and with it the node.

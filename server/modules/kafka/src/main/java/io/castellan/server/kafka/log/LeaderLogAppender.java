@@ -101,22 +101,28 @@ final class LeaderLogAppender {
             .validate(buffer, context.origin, context.config, context.nowMs);
     if (validation.error() != ErrorCode.NONE) {
       return LogAppendResult.rejected(
-          validation.error(),
-          String.valueOf(validation.message()),
-          validation.recordErrors(),
-          context.logStartOffset);
+              validation.error(),
+              String.valueOf(validation.message()),
+              validation.recordErrors(),
+              context.logStartOffset)
+          .with(validation.stats());
     }
     if (validation.rewriteTo() == null || validation.batchCount() > 1) {
       return append(
-          buffer.slice(buffer.readerIndex(), validation.validBytes()),
-          validation.maxTimestamp(),
-          context);
+              buffer.slice(buffer.readerIndex(), validation.validBytes()),
+              validation.maxTimestamp(),
+              context)
+          .with(validation.stats());
     }
     ByteBuf rewritten = ByteBufAllocator.DEFAULT.directBuffer();
     try {
+      long startNanos = System.nanoTime();
       LogAppendResult rejection =
           rewrite(buffer, rewritten, validation, validation.rewriteTo(), context);
-      return rejection == null ? append(rewritten, validation.maxTimestamp(), context) : rejection;
+      ValidationStats stats =
+          validation.stats().plus(rewritten.readableBytes(), System.nanoTime() - startNanos);
+      return (rejection == null ? append(rewritten, validation.maxTimestamp(), context) : rejection)
+          .with(stats);
     } finally {
       rewritten.release();
     }

@@ -78,14 +78,15 @@ final class LegacyMessageValidator {
             entries.position(),
             1,
             recordValidator.maxTimestamp(),
-            CompressionPolicy.targetCodec(config, sourceCodec));
+            CompressionPolicy.targetCodec(config, sourceCodec),
+            recordValidator.stats(sourceCodec));
   }
 
   private static RecordBatchValidator.@Nullable Result validateEntry(
       Records entries, TopicConfig config) throws InvalidRecordException {
     if (entries.magic() >= RecordBatch.MAGIC) {
       return RecordBatchValidator.Result.reject(
-          ErrorCode.INVALID_RECORD,
+          ValidationStats.Defect.MAGIC,
           "magic: "
               + entries.magic()
               + " in a message set that starts with an older format (expected: 0 or 1)");

@@ -26,7 +26,8 @@ public record LogAppendResult(
     long lastOffset,
     long logAppendTimeMs,
     long logStartOffset,
-    boolean duplicate) {
+    boolean duplicate,
+    ValidationStats stats) {
 
   /**
    * An invalid record and its error message.
@@ -34,6 +35,42 @@ public record LogAppendResult(
    * @param batchIndex the record's zero-based index in the batch
    */
   public record RecordError(int batchIndex, String message) {}
+
+  public LogAppendResult(
+      ErrorCode error,
+      @Nullable String message,
+      List<RecordError> recordErrors,
+      long firstOffset,
+      long lastOffset,
+      long logAppendTimeMs,
+      long logStartOffset,
+      boolean duplicate) {
+    this(
+        error,
+        message,
+        recordErrors,
+        firstOffset,
+        lastOffset,
+        logAppendTimeMs,
+        logStartOffset,
+        duplicate,
+        ValidationStats.NONE);
+  }
+
+  LogAppendResult with(ValidationStats newStats) {
+    return newStats.isEmpty()
+        ? this
+        : new LogAppendResult(
+            error,
+            message,
+            recordErrors,
+            firstOffset,
+            lastOffset,
+            logAppendTimeMs,
+            logStartOffset,
+            duplicate,
+            newStats);
+  }
 
   /** Returns true if the records are in the log. */
   public boolean isAppended() {
@@ -53,7 +90,8 @@ public record LogAppendResult(
         lastOffset,
         logAppendTimeMs,
         logStartOffset,
-        duplicate);
+        duplicate,
+        stats);
   }
 
   static LogAppendResult appended(

@@ -172,12 +172,15 @@ final class LogSegments {
   /** Schedules the deletion of segments that have been removed and renamed. */
   void scheduleDeletion(List<LogSegment> removed, long dueMs) {
     for (LogSegment segment : removed) {
-      deletions.add(
-          dueMs,
-          () -> {
-            segment.deleteFiles();
-            segment.releaseByOwner();
-          });
+      deletions.add(dueMs, () -> delete(List.of(segment)));
+    }
+  }
+
+  /** Deletes such segments without a delay. */
+  static void delete(List<LogSegment> removed) {
+    for (LogSegment segment : removed) {
+      segment.deleteFiles();
+      segment.releaseByOwner();
     }
   }
 

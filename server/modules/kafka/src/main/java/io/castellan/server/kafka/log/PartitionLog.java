@@ -558,8 +558,16 @@ public final class PartitionLog {
       return;
     }
     flusher.seal(active, offsets.logEndOffset, config);
+    writeSnapshot();
+    startSegment(nowMs);
+  }
+
+  private void writeSnapshot() {
     flusher.onSnapshot(
         ProducerStateSnapshotFile.write(directory, offsets.logEndOffset, producers, false));
+  }
+
+  private void startSegment(long nowMs) {
     segments.add(offsets.logEndOffset, config, nowMs);
     flusher.onDirectoryChanged();
     rollAge.recompute(config);
@@ -649,12 +657,46 @@ public final class PartitionLog {
     // the closed segments first, because the roll needs disk space.
     int closedCount = Math.min(count, segments.count() - 1);
     deleteOldest(closedCount, nowMs);
-    if (rolls) {
+    if (count > closedCount) {
+      deleteAll(nowMs);
+    } else if (rolls) {
       roll(nowMs);
-      deleteOldest(Math.min(count - closedCount, segments.count() - 1), nowMs);
     }
     warnIfRetentionIsBlocked(nowMs);
     return count;
+  }
+
+  /** Applies the retention, and also deletes an active segment that has only deleted records. */
+  public void freeSpace(long nowMs) {
+    applyRetention(nowMs);
+    if (offsets.logStartOffset == offsets.logEndOffset
+        && segments.active().baseOffset() < offsets.logEndOffset) {
+      logDeletion(segments.count(), LogRetentionPolicy.REASON_BELOW_LOG_START);
+      deleteAll(nowMs);
+    }
+  }
+
+  /**
+   * Replaces the segments with an empty one, even if they hold the only space that can be freed.
+   */
+  private void deleteAll(long nowMs) {
+    try {
+      roll(nowMs);
+    } catch (StorageException e) {
+      if (!e.isFull() || e.isOutOfDescriptors()) {
+        throw e;
+      }
+      // Empty files need no blocks, and the old segment needs no indexes. The new one must be
+      // durable first, because only its name keeps the offsets from being used again.
+      startSegment(nowMs);
+      DurableFileOps.fsyncDirectory(directory);
+      LogSegments.delete(removeOldest(segments.count() - 1));
+      // A crash before this forgets only the producers of the deleted records.
+      writeSnapshot();
+      deleteObsoleteState();
+      return;
+    }
+    deleteOldest(segments.count() - 1, nowMs);
   }
 
   private void logDeletion(int count, String reason) {
@@ -809,6 +851,11 @@ public final class PartitionLog {
     return producer == null || producer.txnFirstOffset < 0 ? null : producer.toActiveProducer();
   }
 
+  /** Returns the number of producer ids with state. Thread-safe. */
+  public int producerCount() {
+    return producerBudget.producerCount();
+  }
+
   /** Returns the active producers in no particular order. */
   public List<ActiveProducer> activeProducers() {
     ownerCheck.run();
@@ -860,19 +907,32 @@ public final class PartitionLog {
   }
 
   private void deleteOldest(int count, long nowMs) {
-    if (count == 0) {
-      return;
+    if (count > 0) {
+      segments.scheduleDeletion(removeOldest(count), nowMs + config.fileDeleteDelayMs());
+      deleteObsoleteState();
     }
+  }
+
+  private List<LogSegment> removeOldest(int count) {
     List<LogSegment> removed = segments.removeOldest(count);
     flusher.onDirectoryChanged();
     startAtFirstSegment();
     publish();
     LogSegments.markDeleted(removed);
-    segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
+    return removed;
+  }
+
+  private void deleteObsoleteState() {
     ProducerStateSnapshotFile.deleteBelow(directory, segments.first().baseOffset());
-    // Write the leader epoch checkpoint last, because the deletions above free the disk space that
-    // it needs.
-    epochs.writeIfDirty();
+    try {
+      epochs.writeIfDirty();
+    } catch (StorageException e) {
+      // A deletion must succeed on a full disk. The checkpoint stays dirty, and until it is written
+      // it only has epochs that are no longer needed.
+      if (!e.isFull()) {
+        throw e;
+      }
+    }
   }
 
   /**

@@ -11,6 +11,7 @@ import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.record.TimestampType;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.LogAppendResult.RecordError;
+import io.castellan.server.kafka.log.ValidationStats.Defect;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.concurrent.FastThreadLocal;
@@ -49,10 +50,24 @@ final class RecordBatchValidator {
       int validBytes,
       int batchCount,
       long maxTimestamp,
-      @Nullable Compression rewriteTo) {
+      @Nullable Compression rewriteTo,
+      ValidationStats stats) {
 
     static Result reject(ErrorCode error, String message) {
-      return new Result(error, message, List.of(), 0, 0, RecordBatch.NO_TIMESTAMP, null);
+      return new Result(
+          error, message, List.of(), 0, 0, RecordBatch.NO_TIMESTAMP, null, ValidationStats.NONE);
+    }
+
+    static Result reject(Defect defect, String message) {
+      return new Result(
+          ErrorCode.INVALID_RECORD,
+          message,
+          List.of(),
+          0,
+          0,
+          RecordBatch.NO_TIMESTAMP,
+          null,
+          ValidationStats.of(defect, 1));
     }
   }
 
@@ -102,8 +117,7 @@ final class RecordBatchValidator {
             return LegacyMessageValidator.validate(
                 records.wrap(buf), maxRecordBytes, config, nowMs);
           }
-          return Result.reject(
-              ErrorCode.INVALID_RECORD, "magic: " + records.magic() + " (expected: 2)");
+          return Result.reject(Defect.MAGIC, "magic: " + records.magic() + " (expected: 2)");
         }
         RecordBatch batch = records.batch();
         Result rejection = validateHeader(batch, origin, config);
@@ -134,14 +148,15 @@ final class RecordBatchValidator {
         records.position(),
         batches,
         result.maxTimestamp,
-        result.rewriteTo);
+        result.rewriteTo,
+        result.stats);
   }
 
   private static @Nullable Result validateHeader(
       RecordBatch batch, AppendOrigin origin, TopicConfig config) throws InvalidRecordException {
     if (origin == AppendOrigin.CLIENT && batch.baseOffset() != 0) {
       return Result.reject(
-          ErrorCode.INVALID_RECORD, "base offset: " + batch.baseOffset() + " (expected: 0)");
+          Defect.OFFSET_OR_SEQUENCE, "base offset: " + batch.baseOffset() + " (expected: 0)");
     }
     if (batch.sizeInBytes() > config.maxMessageBytes()) {
       return Result.reject(
@@ -166,20 +181,20 @@ final class RecordBatchValidator {
     int delta = batch.lastOffsetDelta();
     if (count <= 0) {
       return Result.reject(
-          ErrorCode.INVALID_RECORD, "records count: " + count + " (expected: > 0)");
+          Defect.OFFSET_OR_SEQUENCE, "records count: " + count + " (expected: > 0)");
     }
     if (delta != count - 1) {
       return Result.reject(
-          ErrorCode.INVALID_RECORD,
+          Defect.OFFSET_OR_SEQUENCE,
           "last offset delta: " + delta + " (expected: " + (count - 1) + ")");
     }
     if (origin == AppendOrigin.CLIENT && batch.isControl()) {
       return Result.reject(
-          ErrorCode.INVALID_RECORD, "Clients are not allowed to write control batches");
+          Defect.OFFSET_OR_SEQUENCE, "Clients are not allowed to write control batches");
     }
     if (origin == AppendOrigin.CLIENT && batch.hasProducerId() && batch.baseSequence() < 0) {
       return Result.reject(
-          ErrorCode.INVALID_RECORD,
+          Defect.OFFSET_OR_SEQUENCE,
           "base sequence: "
               + batch.baseSequence()
               + " (expected: >= 0 with producer id "
@@ -225,7 +240,8 @@ final class RecordBatchValidator {
         0,
         1,
         recordValidator.maxTimestamp(),
-        keep ? null : targetCodec);
+        keep ? null : targetCodec,
+        recordValidator.stats(codec));
   }
 
   private static Compression codecOf(RecordBatch batch) throws InvalidRecordException {

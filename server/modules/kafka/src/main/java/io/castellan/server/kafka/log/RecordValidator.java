@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.TimestampType;
@@ -26,6 +27,8 @@ final class RecordValidator {
   private final boolean validateTimestamps;
   private List<RecordError> errors = List.of();
   private ErrorCode error = ErrorCode.NONE;
+  private int missingKeys;
+  private long recordBytes;
   private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
 
   /**
@@ -49,8 +52,10 @@ final class RecordValidator {
    */
   void validate(int index, Record record, TimestampType timestampType) {
     maxTimestamp = Math.max(maxTimestamp, record.timestamp());
+    recordBytes += record.sizeInBytes();
     String message = null;
     if (requireKey && record.keySize() < 0) {
+      missingKeys++;
       message = "A compacted topic cannot accept a record without a key";
       error = error == ErrorCode.NONE ? ErrorCode.INVALID_RECORD : error;
     } else if (validateTimestamps
@@ -87,6 +92,11 @@ final class RecordValidator {
     return maxTimestamp;
   }
 
+  /** Returns the cost of valid records that arrived with this codec. */
+  ValidationStats stats(Compression codec) {
+    return ValidationStats.NONE.plus(codec == Compression.NONE ? 0 : recordBytes, 0);
+  }
+
   /** Returns the rejection for the whole append, or null if every record is valid. */
   RecordBatchValidator.@Nullable Result rejection() {
     return error == ErrorCode.NONE
@@ -99,6 +109,7 @@ final class RecordValidator {
             0,
             1,
             maxTimestamp,
-            null);
+            null,
+            ValidationStats.of(ValidationStats.Defect.NO_KEY, missingKeys));
   }
 }

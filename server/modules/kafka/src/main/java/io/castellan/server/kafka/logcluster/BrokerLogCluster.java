@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConnectionTimeouts;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.dynamic.ConfigEntity;
@@ -58,8 +59,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The {@link LogCluster} of a running broker. */
 public final class BrokerLogCluster implements LogCluster {
-  private static final int REQUEST_TIMEOUT_MS = 40_000;
-
   /**
    * The parts of the network layer that are needed here.
    *
@@ -103,8 +102,7 @@ public final class BrokerLogCluster implements LogCluster {
     this.clientConfig =
         new BrokerClientConfig(
             RequestContext.LOG_CLUSTER_CLIENT_ID,
-            (int) config.settings().getLong("socket.connection.setup.timeout.ms"),
-            REQUEST_TIMEOUT_MS,
+            ConnectionTimeouts.ofBroker(config.settings()),
             Math.max(config.sockets().requestMaxBytes(), MAX_BATCH_BYTES));
     this.admin = new TopicAdmin(config, metadata, lifecycle.store(), this::client);
   }
@@ -158,6 +156,11 @@ public final class BrokerLogCluster implements LogCluster {
   @Override
   public boolean hasKafkaPort() {
     return network.hasKafkaPort();
+  }
+
+  @Override
+  public int requestTimeoutMs() {
+    return clientConfig.timeouts().requestMs();
   }
 
   @Override
@@ -329,36 +332,42 @@ public final class BrokerLogCluster implements LogCluster {
   @Override
   public KafkaSender boundedClient(int brokerId, int maxResponseBytes) {
     return client(
-        brokerId, clientConfig.clientId(), listener, network.transport(), maxResponseBytes);
+        brokerId,
+        listener,
+        network.transport(),
+        new BrokerClientConfig(clientConfig.clientId(), clientConfig.timeouts(), maxResponseBytes));
   }
 
   @Override
   public KafkaSender client(int brokerId, String clientId) {
-    return client(brokerId, clientId, listener, network.transport());
+    return client(brokerId, clientId, Map.of());
+  }
+
+  /** Returns such a client whose properties may override the broker's timeouts. */
+  public KafkaSender client(int brokerId, String clientId, Map<String, String> properties) {
+    return client(brokerId, listener, network.transport(), clientConfig(clientId, properties));
   }
 
   /**
    * Returns what connects, given a broker id and a client id, to another listener with a client's
-   * credentials.
+   * credentials and timeouts.
    */
   public BiFunction<Integer, String, KafkaSender> clientsAs(
-      String otherListener, KafkaClientSecurityConfig security) throws IOException {
+      String otherListener, KafkaClientSecurityConfig security, Map<String, String> properties)
+      throws IOException {
     NettyTransport transport =
         network.transport().withSecurity(ClientSecurityInitializer.of(security, network.codecs()));
-    return (brokerId, clientId) -> client(brokerId, clientId, otherListener, transport);
+    return (brokerId, clientId) ->
+        client(brokerId, otherListener, transport, clientConfig(clientId, properties));
+  }
+
+  private BrokerClientConfig clientConfig(String clientId, Map<String, String> properties) {
+    return new BrokerClientConfig(
+        clientId, clientConfig.timeouts().with(properties), config.sockets().requestMaxBytes());
   }
 
   private KafkaSender client(
-      int brokerId, String clientId, String listenerName, NettyTransport transport) {
-    return client(brokerId, clientId, listenerName, transport, config.sockets().requestMaxBytes());
-  }
-
-  private KafkaSender client(
-      int brokerId,
-      String clientId,
-      String listenerName,
-      NettyTransport transport,
-      int maxResponseBytes) {
+      int brokerId, String listenerName, NettyTransport transport, BrokerClientConfig settings) {
     return new BrokerClient(
         transport.eventLoops().next(),
         transport,
@@ -370,8 +379,7 @@ public final class BrokerLogCluster implements LogCluster {
           }
           return new HostPort(endpoint.host(), endpoint.port());
         },
-        new BrokerClientConfig(
-            clientId, clientConfig.connectTimeoutMs(), REQUEST_TIMEOUT_MS, maxResponseBytes));
+        settings);
   }
 
   @Override
@@ -381,7 +389,7 @@ public final class BrokerLogCluster implements LogCluster {
         ? CompletableFuture.failedFuture(
             new IOException("Broker " + brokerId + " is not available"))
         : PeerConnector.connect(
-            network.transport(), endpoint, clientConfig.connectTimeoutMs(), initializer);
+            network.transport(), endpoint, clientConfig.timeouts().connectMs(0), initializer);
   }
 
   @Override

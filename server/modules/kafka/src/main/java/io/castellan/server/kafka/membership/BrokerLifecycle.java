@@ -8,6 +8,7 @@ import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
@@ -20,6 +21,7 @@ import io.castellan.server.metrics.MetricRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -192,6 +194,21 @@ public interface BrokerLifecycle extends AutoCloseable {
   }
 
   /**
+   * Returns an image with the controller, and the states of this broker's partitions, as the store
+   * holds them after this call. It is empty if they cannot be found out.
+   */
+  default CompletableFuture<Optional<ClusterImage>> currentImage() {
+    return confirmImage()
+        .thenApply(
+            isCurrent -> isCurrent ? Optional.of(metadataCache().image()) : Optional.empty());
+  }
+
+  /** Returns the KRaft voters, or null if the controller is one of the brokers. */
+  default @Nullable QuorumVoters voters() {
+    return null;
+  }
+
+  /**
    * Returns whether this node has read the controller's record that deleted a topic. ZooKeeper
    * keeps none, but tells each replica.
    */
@@ -204,6 +221,9 @@ public interface BrokerLifecycle extends AutoCloseable {
 
   /** Declares the metrics of the connection to the store and of the controller's event queue. */
   void declareMetrics(MetricRegistry registry);
+
+  /** Counts a part of the cluster's metadata that the broker could not apply, and runs without. */
+  default void onApplyError() {}
 
   /**
    * Moves partition leadership and the controller role to other brokers before shutdown.

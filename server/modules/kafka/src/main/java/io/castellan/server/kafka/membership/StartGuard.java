@@ -18,6 +18,7 @@ import io.castellan.server.kafka.membership.core.StartDecision.Verdict;
 import io.castellan.server.kafka.metadata.AssignedReplica;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.store.MetadataStore;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -37,8 +38,9 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A refusal is lifted if {@code castellan.accept.loss} applies (by default only to a sole
- *       broker that is configured from variables), or if the operator has run {@code castellan
- *       accept-loss} after a refusal that listed the same partitions or more.
+ *       broker whose config comes from environment variables, as in a container), or if the
+ *       operator has run {@code castellan accept-loss --execute} after a refusal that listed the
+ *       same partitions or more.
  *   <li>Before it refuses with {@code LOGS_OLDER}, it waits {@value #PEER_WAIT_SECONDS} s for
  *       in-sync peers to start, unless a replica at stake has none. The timer only ends the wait
  *       with a refusal, never with a start.
@@ -53,15 +55,22 @@ public final class StartGuard {
   private final LogDirectories directories;
   private final RunStore runs;
   private final MetadataStore store;
+  private final RunningBrokers peers;
   private final int brokerId;
 
   /** What each online directory has recorded. */
   private final Map<LogDirectory, Directory> recorded;
 
-  public StartGuard(LogDirectories directories, RunStore runs, MetadataStore store, int brokerId) {
+  public StartGuard(
+      LogDirectories directories,
+      RunStore runs,
+      MetadataStore store,
+      RunningBrokers peers,
+      int brokerId) {
     this.directories = directories;
     this.runs = runs;
     this.store = store;
+    this.peers = peers;
     this.brokerId = brokerId;
     this.recorded = RunRecorder.read(directories, runs);
   }
@@ -90,10 +99,15 @@ public final class StartGuard {
     String retention =
         decision.isMetadataOlder() ? RetentionDigest.read(store.configs(), brokerId) : "";
 
-    for (int waitedSeconds = 0; ; waitedSeconds++) {
+    long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(PEER_WAIT_SECONDS);
+    for (boolean isFirstTry = true; ; isFirstTry = false) {
       Map<TopicPartition, AssignedReplica> replicas =
           needsReplicas ? await(store.topics().assignedTo(brokerId)) : Map.of();
-      Verdict verdict = decision.decide(locate(replicas, assigned), contents, retention);
+      Verdict verdict = decision.decide(locate(replicas, assigned, Set.of()), contents, retention);
+      if (!verdict.logsOlder().isEmpty()) {
+        Set<Integer> running = runningPeers(verdict.logsOlder(), replicas);
+        verdict = decision.decide(locate(replicas, assigned, running), contents, retention);
+      }
       String metadataOlder = recordRefusal(Fault.METADATA_OLDER, verdict.metadataOlder());
       String logsOlder = recordRefusal(Fault.LOGS_OLDER, verdict.logsOlder());
       if (metadataOlder != null) {
@@ -102,8 +116,13 @@ public final class StartGuard {
         markLost(hadAllLogs ? replicas.keySet() : verdict.lost(), verdict, replicas);
         markDirectories(verdict, decision.isMetadataOlder());
         return replicas;
-      } else if (waitedSeconds == PEER_WAIT_SECONDS || !peersCanHelp(verdict, replicas)) {
+      } else if (System.nanoTime() - deadlineNanos >= 0 || !peersCanHelp(verdict, replicas)) {
         throw new BrokerClusterJoinException(logsOlder);
+      } else if (isFirstTry) {
+        log.warn(
+            "A log directory is an older copy, so this broker waits for the other in-sync replicas. Start their brokers seconds={} partitions={}",
+            PEER_WAIT_SECONDS,
+            verdict.logsOlder().size());
       }
       TimeUnit.SECONDS.sleep(1);
     }
@@ -135,14 +154,28 @@ public final class StartGuard {
     return contents;
   }
 
+  private Set<Integer> runningPeers(
+      Set<TopicPartition> partitions, Map<TopicPartition, AssignedReplica> replicas) {
+    return peers.among(
+        partitions.stream()
+            .flatMap(
+                partition -> requireNonNull(replicas.get(partition)).registeredPeers().stream())
+            .collect(Collectors.toSet()));
+  }
+
   private Map<TopicPartition, Replica> locate(
-      Map<TopicPartition, AssignedReplica> replicas, Map<TopicPartition, String> assigned) {
+      Map<TopicPartition, AssignedReplica> replicas,
+      Map<TopicPartition, String> assigned,
+      Set<Integer> running) {
     Map<TopicPartition, Replica> located = new HashMap<>();
     replicas.forEach(
         (partition, state) -> {
           Directory found = recorded.get(directories.directoryOf(partition));
           String id = assigned.getOrDefault(partition, StartDecision.UNASSIGNED);
-          located.put(partition, new Replica(state, id, found == null ? null : found.id()));
+          boolean hasRunningPeer =
+              state.registeredPeers().stream().anyMatch(peer -> running.contains(peer.id()));
+          located.put(
+              partition, new Replica(state, id, found == null ? null : found.id(), hasRunningPeer));
         });
     return located;
   }
@@ -168,7 +201,9 @@ public final class StartGuard {
     }
     return refuses
         ? fault.text(
-            atStake.size(), atStake.stream().limit(5).toList(), directories.acceptCommand())
+            NumberAndTimeFormatter.count(atStake.size(), "partition"),
+            atStake.stream().limit(5).toList(),
+            directories.acceptCommand())
         : null;
   }
 

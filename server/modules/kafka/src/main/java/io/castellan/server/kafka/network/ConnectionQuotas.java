@@ -1,6 +1,10 @@
 package io.castellan.server.kafka.network;
 
 import io.castellan.server.lane.Clock;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricLabels;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.ThreadUtilizationSample;
 import io.castellan.server.net.ConnectionAcceptThrottle;
 import io.castellan.server.net.FileDescriptorBudget.Priority;
 import io.netty.channel.Channel;
@@ -9,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -135,6 +140,18 @@ public final class ConnectionQuotas {
     perIp.computeIfPresent(address, (ip, count) -> count == 1 ? null : count - 1);
   }
 
+  public void declareMetrics(MetricRegistry registry) {
+    registry
+        .forEach(() -> gates, gate -> MetricLabels.of("listener", gate.listener))
+        .timeShare(
+            new MBeanNamePrefix("kafka.network", "Acceptor")
+                .metric(
+                    "AcceptorBlockedPercent",
+                    "Share of the time since startup in which a connection limit kept the listener from accepting, from 0 to 1"),
+            "blocked time",
+            ListenerGate::blockedShare);
+  }
+
   /** Returns the number of open connections. */
   public int total() {
     return total.get();
@@ -166,6 +183,12 @@ public final class ConnectionQuotas {
     private final AtomicInteger count = new AtomicInteger();
     private final AtomicLong consumedUntilMicros = new AtomicLong(Long.MIN_VALUE);
     private volatile boolean paused;
+    private final long startMs = clock.monotonicMs();
+
+    // The time without accepting: the earlier pauses, and the start and end of the latest.
+    private long blockedMs;
+    private long blockedFromMs = startMs;
+    private long blockedUntilMs = startMs;
 
     ListenerGate(String listener, Runnable resumeAccepting) {
       this.listener = listener;
@@ -190,14 +213,16 @@ public final class ConnectionQuotas {
                   current.rateByListener.getOrDefault(listener, Integer.MAX_VALUE),
                   nowMicros));
       if (!isFull()) {
-        return waitMs;
+        return block(waitMs);
       }
+      block(UNTIL_OPENED);
       paused = true;
       // Check max.connections again. A connection that closed just before the paused flag was set
       // would not resume accepting.
       if (!isFull()) {
         paused = false;
-        return waitMs;
+        endBlock();
+        return block(waitMs);
       }
       log.warn(
           "Reached max.connections, new connections wait until others close listener={}"
@@ -211,6 +236,28 @@ public final class ConnectionQuotas {
     @Override
     public Priority priority() {
       return isExempt(config) ? Priority.INTER_BROKER : Priority.CLIENT;
+    }
+
+    private synchronized long block(long waitMs) {
+      if (waitMs != 0) {
+        endBlock();
+        blockedMs += blockedUntilMs - blockedFromMs;
+        blockedFromMs = clock.monotonicMs();
+        blockedUntilMs = waitMs == UNTIL_OPENED ? Long.MAX_VALUE : blockedFromMs + waitMs;
+      }
+      return waitMs;
+    }
+
+    private synchronized void endBlock() {
+      blockedUntilMs = Math.min(blockedUntilMs, clock.monotonicMs());
+    }
+
+    synchronized ThreadUtilizationSample blockedShare() {
+      long nowMs = clock.monotonicMs();
+      return new ThreadUtilizationSample(
+          TimeUnit.MILLISECONDS.toNanos(
+              blockedMs + Math.min(nowMs, blockedUntilMs) - blockedFromMs),
+          TimeUnit.MILLISECONDS.toNanos(nowMs - startMs));
     }
 
     private boolean isFull() {
@@ -237,6 +284,7 @@ public final class ConnectionQuotas {
     private void resumeIfBelowLimit() {
       if (paused && !isFull()) {
         paused = false;
+        endBlock();
         resumeAccepting.run();
       }
     }

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.network;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.metrics.MetricRegistry;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,26 @@ public record KafkaApiHandlerBinding<Q extends Record, R extends Record>(
 
   /** Returns a binding that fails each request with an error unless a condition holds. */
   KafkaApiHandlerBinding<Q, R> guarded(BooleanSupplier allowed, ErrorCode error) {
+    return through(
+        (context, request, responder) -> {
+          if (allowed.getAsBoolean()) {
+            handler.handle(context, request, responder);
+          } else {
+            responder.sendError(error);
+          }
+        });
+  }
+
+  /** Returns a binding that shows each request to an observer first. */
+  KafkaApiHandlerBinding<Q, R> observed(BiConsumer<RequestContext, Record> observer) {
+    return through(
+        (context, request, responder) -> {
+          observer.accept(context, request);
+          handler.handle(context, request, responder);
+        });
+  }
+
+  private KafkaApiHandlerBinding<Q, R> through(KafkaApiHandler<Q, R> wrapper) {
     return new KafkaApiHandlerBinding<>(
         api,
         requestType,
@@ -59,11 +80,7 @@ public record KafkaApiHandlerBinding<Q extends Record, R extends Record>(
           @Override
           public void handle(
               RequestContext context, Q request, KafkaRequestResponder<R> responder) {
-            if (allowed.getAsBoolean()) {
-              handler.handle(context, request, responder);
-            } else {
-              responder.sendError(error);
-            }
+            wrapper.handle(context, request, responder);
           }
 
           @Override

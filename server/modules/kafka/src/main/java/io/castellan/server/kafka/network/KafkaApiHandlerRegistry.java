@@ -13,8 +13,10 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -122,11 +124,27 @@ public final class KafkaApiHandlerRegistry {
 
   /** Makes a registered API respond with {@code UNSUPPORTED_VERSION} whenever it is not enabled. */
   public void serveWhile(ApiKey api, BooleanSupplier enabled) {
+    rebind(api, binding -> binding.guarded(enabled, ErrorCode.UNSUPPORTED_VERSION));
+  }
+
+  /**
+   * Shows each request of a registered API to an observer before its handler, on its event loop.
+   */
+  public <Q extends Record> void observe(
+      Class<Q> requestType, BiConsumer<RequestContext, Q> observer) {
+    rebind(
+        KafkaApiHandlerBinding.apiOf(requestType),
+        binding ->
+            binding.observed(
+                (context, request) -> observer.accept(context, requestType.cast(request))));
+  }
+
+  private void rebind(ApiKey api, UnaryOperator<KafkaApiHandlerBinding<?, ?>> change) {
     table.computeIfPresent(
         api,
         (key, served) ->
             new ServedApi(
-                served.binding().guarded(enabled, ErrorCode.UNSUPPORTED_VERSION),
+                change.apply(served.binding()),
                 served.minVersion(),
                 served.maxVersion(),
                 served.metrics()));

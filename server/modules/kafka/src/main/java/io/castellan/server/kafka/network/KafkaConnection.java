@@ -430,8 +430,13 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     rebalanceTimer.onRequest(ctx.channel(), header, request, responseSlot);
     RequestMetrics.Requests requestMetrics = apiMetrics.forRequest(request);
     requestMetrics.onRequest(header.apiVersion());
+    listenerContext
+        .metrics()
+        .deprecated
+        .onRequest(header.apiKey(), header.apiVersion(), context.software());
     if (timed) {
-      context.timer = new RequestTimer(readNanos);
+      context.timer = new RequestTimer(requestMetrics, readNanos, requestBytes);
+      responseSlot.observe(context.timer);
       taskBatcher.produceTimer = isProduce ? context.timer : null;
     }
     KafkaResponseSender<R> responder =
@@ -458,6 +463,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
       RequestContext context,
       Q request,
       KafkaResponseSender<R> responder) {
+    // A Produce request still has to wait for its lanes.
+    RequestTimer timer = context.api() == ApiKey.PRODUCE ? null : context.timer;
+    if (timer != null) {
+      timer.endQueueTime();
+    }
     try {
       binding
           .handler()
@@ -469,6 +479,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                   : responder);
     } catch (RuntimeException | StackOverflowError failure) {
       responder.fail(context, failure);
+    }
+    // A fetch marks the end of its read. Any other request is local while its handler runs.
+    if (timer != null && context.api() != ApiKey.FETCH) {
+      timer.endLocalTime();
     }
   }
 

@@ -194,7 +194,7 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
     long nowNanos = System.nanoTime();
     metrics.onCompleted(nowNanos - startNanos);
     if (context.timer != null) {
-      context.timer.record(metrics, nowNanos);
+      context.timer.onCompleted(nowNanos, context.throttleMs());
     }
     context.releaseFrame();
     completion.run();

@@ -56,6 +56,10 @@ public record ListenerAuthConfig(
       public void onFailure() {
         authenticator.onTlsFailure();
       }
+
+      /** As in Apache Kafka, this is no failed authentication. Health checks do it all the time. */
+      @Override
+      public void onAbandoned() {}
     };
   }
 }

@@ -2,6 +2,11 @@ package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.net.UnfinishedFrames;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.ThreadIdleTimeMeter;
+import io.castellan.server.net.NettyTransport;
+import java.util.List;
 
 /**
  * State shared by the connections of all listeners.
@@ -58,5 +63,36 @@ public record ListenerContext(
         startupGate,
         newAuthorizer,
         newQuotas);
+  }
+
+  /**
+   * Declares the metrics of the listeners and of the event loops that serve them.
+   *
+   * @param role {@code Broker} or {@code Controller}
+   * @param startNanos the {@link System#nanoTime} before the event loops started
+   */
+  public void declareMetrics(
+      MetricRegistry registry, String role, NettyTransport eventLoops, long startNanos) {
+    metrics.declareMetrics(registry);
+    produceLimiter.declareMetrics(registry);
+    connectionQuotas.declareMetrics(registry);
+    // Apache Kafka reports idle time separately for network threads and request handler threads.
+    // Here the event loops do both jobs, so both metrics measure the event loops.
+    ThreadIdleTimeMeter idle =
+        new ThreadIdleTimeMeter(eventLoops::threadIds, eventLoops.size(), startNanos);
+    for (String prefix : List.of("", role)) {
+      registry.timeShare(
+          new MBeanNamePrefix("kafka.server", "KafkaRequestHandlerPool")
+              .metric(
+                  prefix + "RequestHandlerAvgIdlePercent",
+                  "Idle share of the event loops since startup, from 0 to 1"),
+          idle::sinceStart);
+    }
+    registry.gauge(
+        new MBeanNamePrefix("kafka.network", "SocketServer")
+            .metric(
+                "NetworkProcessorAvgIdlePercent",
+                "Recent idle share of the event loops, from 0 to 1"),
+        idle::recentRatio);
   }
 }

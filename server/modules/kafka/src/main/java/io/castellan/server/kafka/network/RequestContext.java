@@ -6,16 +6,19 @@ import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
 import io.castellan.kafka.protocol.schema.WireReader;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafkaclient.CopyFence;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.LogCluster;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +39,7 @@ public final class RequestContext {
   private final EventLoop eventLoop;
   private final ConnectionCloseHooks closeHooks;
   private final LaneTaskBatcher taskBatcher;
-  private final ByteBuf frame;
+  private ByteBuf frame;
   private final int frameBytes;
   private final @Nullable ProduceMemoryLimiter produceLimiter;
   private final AtomicBoolean frameReleased = new AtomicBoolean();
@@ -137,6 +140,12 @@ public final class RequestContext {
       reservedAsLarge = true;
     }
     body = isRetainedUntilResponse(api()) ? request : null;
+    if (api() != ApiKey.PRODUCE) {
+      // Only records are views of the frame. A node that stops may never respond, and so would
+      // never release it.
+      frame.release();
+      frame = Unpooled.EMPTY_BUFFER;
+    }
     return request;
   }
 
@@ -269,6 +278,11 @@ public final class RequestContext {
         && clientId().equals(LOG_CLUSTER_CLIENT_ID);
   }
 
+  /** Returns whether a {@link CopyFence} keeps the caller from a topic with this config. */
+  public boolean isFencedFrom(Map<String, String> topicConfig) {
+    return clientId().equals(CopyFence.CLIENT_ID) && !topicConfig.containsKey(TopicConfig.COPY_KEY);
+  }
+
   /** Returns whether the client has authenticated, and not by a delegation token. */
   public boolean hasOwnLogin() {
     return !principal().equals(Principal.ANONYMOUS) && !authenticator().isTokenAuthenticated();
@@ -315,6 +329,13 @@ public final class RequestContext {
   public void endLocalTime() {
     if (timer != null) {
       timer.endLocalTime();
+    }
+  }
+
+  /** Adds the time and the memory that converting or decompressing records took. Thread-safe. */
+  public void onConverted(long nanos, long temporaryBytes) {
+    if (timer != null && temporaryBytes > 0) {
+      timer.onConverted(nanos, temporaryBytes);
     }
   }
 
@@ -392,8 +413,8 @@ public final class RequestContext {
   }
 
   /**
-   * Releases the request's frame before the response, for a delayed request that no longer needs
-   * its bytes. Thread-safe and idempotent.
+   * Releases the request's frame and its share of the memory limits before the response, for a
+   * delayed request that no longer needs them. Thread-safe and idempotent.
    */
   public void releaseFrame() {
     if (frameReleased.compareAndSet(false, true)) {

@@ -32,6 +32,12 @@ final class DiskSpaceMonitor {
   /** The free space that a full disk must have again before appends are retried. */
   private static final long MIN_FREE_BYTES = 1 << 20;
 
+  /**
+   * Below this, space is freed as on a full disk. With equal disks only the leader's write fails,
+   * and its followers are left with less room than that write needed.
+   */
+  private static final long NEARLY_FULL_BYTES = 16 << 20;
+
   private static final long DESCRIPTOR_LOG_INTERVAL_MS = 30_000;
 
   /** Free space says nothing of quotas, inodes or descriptors, so a file is written as a test. */
@@ -43,6 +49,7 @@ final class DiskSpaceMonitor {
   private final AtomicLong nextDescriptorLogMs = new AtomicLong(Long.MIN_VALUE);
   private final AtomicBoolean full = new AtomicBoolean();
   private final AtomicLong nextRetryMs = new AtomicLong(Long.MIN_VALUE);
+  private volatile long lastFullMs = Long.MIN_VALUE;
   private volatile boolean outOfDescriptors;
   private volatile @Nullable FileStore store;
 
@@ -58,6 +65,7 @@ final class DiskSpaceMonitor {
       onOutOfDescriptors(cause, monotonicMs);
       return;
     }
+    lastFullMs = monotonicMs;
     if (full.compareAndSet(false, true)) {
       log.error(
           "Log directory is full; produce requests are rejected until disk space is freed, and"
@@ -105,7 +113,7 @@ final class DiskSpaceMonitor {
     if (monotonicMs < nextRetryMs.get()) {
       return true;
     }
-    if (hasMinFreeSpace()) {
+    if (freeBytes() >= MIN_FREE_BYTES) {
       return false;
     }
     nextRetryMs.set(monotonicMs + RETRY_MS);
@@ -118,6 +126,10 @@ final class DiskSpaceMonitor {
       return LocalFault.Kind.DISK_FULL;
     }
     return outOfDescriptors ? LocalFault.Kind.NO_DESCRIPTORS : null;
+  }
+
+  boolean wasFullSince(long monotonicMs) {
+    return full.get() || lastFullMs > monotonicMs;
   }
 
   boolean hadFaultSince(long monotonicMs) {
@@ -137,8 +149,15 @@ final class DiskSpaceMonitor {
   }
 
   void check(long monotonicMs) {
-    boolean mayHaveChanged =
-        full.get() ? hasMinFreeSpace() : outOfDescriptors || !hasMinFreeSpace();
+    check(monotonicMs, freeBytes());
+  }
+
+  void check(long monotonicMs, long free) {
+    if (free < NEARLY_FULL_BYTES) {
+      lastFullMs = monotonicMs;
+    }
+    boolean hasRoom = free >= MIN_FREE_BYTES;
+    boolean mayHaveChanged = full.get() ? hasRoom : outOfDescriptors || !hasRoom;
     if (mayHaveChanged && monotonicMs >= nextRetryMs.get()) {
       probe(monotonicMs);
     }
@@ -164,17 +183,17 @@ final class DiskSpaceMonitor {
     onWritten();
   }
 
-  private boolean hasMinFreeSpace() {
+  private long freeBytes() {
     try {
       FileStore known = store;
       if (known == null) {
         known = Files.getFileStore(directory);
         store = known;
       }
-      return known.getUsableSpace() >= MIN_FREE_BYTES;
+      return known.getUsableSpace();
     } catch (IOException e) {
       // The free space is unknown, so allow the append, which will report any disk error itself.
-      return true;
+      return Long.MAX_VALUE;
     }
   }
 }

@@ -2,7 +2,9 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.lane.Lane;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The storage lanes, checkpoint writer and disk state of one log directory. Thread-safe. */
@@ -19,6 +21,9 @@ final class LogDirStorage {
   private final DiskSpaceMonitor diskSpace;
   private final int closingLogs;
   private volatile boolean stalled;
+
+  /** Guarded by this. */
+  private CompletableFuture<Void> spaceCheck = CompletableFuture.completedFuture(null);
 
   /**
    * Creates the storage of a directory.
@@ -67,6 +72,17 @@ final class LogDirStorage {
 
   DiskSpaceMonitor diskSpace() {
     return diskSpace;
+  }
+
+  /** Checks for a full disk now. Callers share a check that waits for the disk. */
+  synchronized CompletableFuture<Void> checkSpace() {
+    if (spaceCheck.isDone()) {
+      Lane lane = lanes.checkpoints();
+      spaceCheck =
+          CompletableFuture.runAsync(
+              () -> diskSpace.check(lane.clock().monotonicMs()), lane::executeOnLaneThread);
+    }
+    return spaceCheck;
   }
 
   /** Returns true if one of the directory's lanes is blocked; see {@link LogDirStallDetector}. */

@@ -51,6 +51,7 @@ public final class LogDirectories implements AutoCloseable {
   private static final int MAX_PREFERRED_ENTRIES = 10_000;
 
   private final Map<Path, LogDirectory> opened;
+  private final RecoveryProgress recovery = new RecoveryProgress();
   private final Map<Path, String> offline = new ConcurrentHashMap<>();
   private final List<Path> offlineAtStartup = new ArrayList<>();
   private final ConcurrentHashMap<TopicPartition, LogDirectory> locations =
@@ -329,7 +330,7 @@ public final class LogDirectories implements AutoCloseable {
           "This broker lacks the logs of some of its replicas, and {}. Check that all disks are mounted. The replicas copy their logs from other brokers where they can count={} examples={}",
           detail == DirectoryState.REPLACED
               ? directory.path() + " is empty"
-              : "one of its directories is gone",
+              : "a directory is gone or is an older copy",
           absent.size(),
           absent.keySet().stream().limit(10).toList());
       directory.state().addLost(absent);
@@ -635,5 +636,9 @@ public final class LogDirectories implements AutoCloseable {
   @Override
   public void close() {
     opened.values().forEach(LogDirectory::close);
+  }
+
+  public RecoveryProgress recovery() {
+    return recovery;
   }
 }

@@ -13,6 +13,12 @@ public interface LogEndLookup {
   /** Returns {@code castellan.unclean.recovery.timeout.ms}. */
   long timeoutMs();
 
+  /**
+   * Returns whether a broker that was asked is registered but cannot be reached, or has only just
+   * become reachable. It is running, so its records are not to be given up.
+   */
+  boolean isCutOff(int broker);
+
   /** Fails unless the broker follows this one in that epoch, and so takes records from no other. */
   CompletableFuture<FollowerLog> logEnd(int broker, TopicPartition partition, int leaderEpoch);
 }

@@ -85,6 +85,15 @@ public final class LogMaintenanceScheduler {
    */
   private static final long VERIFY_RETRY_MS = 30_000;
 
+  /** The interval of the retention check on a full disk. */
+  private static final long FULL_DISK_CHECK_MS = 1000;
+
+  /**
+   * How long a disk counts as full for that check after a write has failed. A large write that is
+   * rolled back leaves some room, so such a disk is full only now and then.
+   */
+  private static final long FULL_DISK_PERIOD_MS = 600_000;
+
   private final Config config;
   private final LongSupplier producerExpirationMs;
   private final LogManager logManager;
@@ -127,6 +136,9 @@ public final class LogMaintenanceScheduler {
               config.initialDelayMs(),
               config.retentionCheckMs(),
               () -> applyRetention(config.retentionCheckMs()));
+          if (config.retentionCheckMs() != Long.MAX_VALUE) {
+            schedulePeriodic(config.initialDelayMs(), FULL_DISK_CHECK_MS, this::freeFullDisks);
+          }
           schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::shrinkIsrs);
           schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::purgeDelayedFetches);
           schedulePeriodic(config.flushCheckMs(), config.flushCheckMs(), this::flushDue);
@@ -241,6 +253,30 @@ public final class LogMaintenanceScheduler {
                     log.view().sizeInBytes());
           }
         });
+  }
+
+  /**
+   * Frees what has expired or was deleted on the disks that are full, without waiting for the
+   * retention check or for {@code file.delete.delay.ms}. Readers keep the files that they have
+   * open.
+   */
+  private void freeFullDisks() {
+    long sinceMs = lane.clock().monotonicMs() - FULL_DISK_PERIOD_MS;
+    for (StorageLane owner : responsiveLanes()) {
+      if (logManager.diskSpace(owner.directory()).wasFullSince(sinceMs)) {
+        owner.lane().executeOnLaneThread(() -> freeSpace(owner));
+      }
+    }
+  }
+
+  private static void freeSpace(StorageLane owner) {
+    long nowMs = owner.lane().clock().wallClockMs();
+    for (StorageLane.HostedPartition entry : owner.all()) {
+      if (entry.partition().isConfigured()) {
+        entry.partition().runMaintenance(log -> log.freeSpace(nowMs));
+      }
+    }
+    owner.runDeletions(Long.MAX_VALUE);
   }
 
   private void checkAppendedFiles(int maxFiles) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -181,6 +182,16 @@ public final class LogManager implements AutoCloseable {
           }
         });
     return faults;
+  }
+
+  /** Brings {@link #faults} up to date on full disks. A slow disk is waited for only a second. */
+  public CompletableFuture<?> checkSpace() {
+    return CompletableFuture.allOf(
+            storages.values().stream()
+                .filter(storage -> !directories.isOffline(storage.directory()))
+                .map(LogDirStorage::checkSpace)
+                .toArray(CompletableFuture<?>[]::new))
+        .completeOnTimeout(null, 1, TimeUnit.SECONDS);
   }
 
   public boolean hasStalledDirectory() {

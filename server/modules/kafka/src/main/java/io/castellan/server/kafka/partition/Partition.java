@@ -81,6 +81,7 @@ public final class Partition {
   private final PartitionHandle handle;
 
   private volatile PartitionRole role = PartitionRole.UNASSIGNED;
+  private volatile long leaderSinceMs;
   private volatile TopicConfig config;
   private final TopicIdWriteTracker topicIdState = new TopicIdWriteTracker();
 
@@ -222,6 +223,10 @@ public final class Partition {
 
   PartitionRole role() {
     return role;
+  }
+
+  long leaderSinceMs() {
+    return leaderSinceMs;
   }
 
   boolean isInIsr() {
@@ -507,6 +512,9 @@ public final class Partition {
     inDoubt.onRoleChange(role, newRole, brokerId);
     if (newRole.isLeader()) {
       makeLeader(partitionState);
+      if (!role.isLeader()) {
+        leaderSinceMs = lane().clock().monotonicMs();
+      }
       role = newRole;
       advanceHighWatermark();
     } else {
@@ -694,7 +702,7 @@ public final class Partition {
   /** Records that bytes fetched from the leader were written. */
   void onReplicated(int bytes) {
     diskSpace.onWritten();
-    topicMetrics().onReplicated(bytes);
+    topicMetrics().onReplicated(bytes, role().addingReplicas().contains(brokerId));
     long previous = appendedBytes;
     appendedBytes = previous + bytes;
   }
@@ -998,7 +1006,7 @@ public final class Partition {
   }
 
   private void reject(PartitionAppendRequest append, LogAppendResult result) {
-    topicMetrics().onAppendRejected(result.error(), append.records().readableBytes());
+    topicMetrics().onAppendRejected(result, append.records().readableBytes());
     append.onComplete().accept(result);
   }
 

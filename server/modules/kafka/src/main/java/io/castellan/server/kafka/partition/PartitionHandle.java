@@ -59,6 +59,11 @@ public final class PartitionHandle implements FetchablePartition {
     return partition.role();
   }
 
+  /** Returns the monotonic time at which this replica last became the leader. */
+  public long leaderSinceMs() {
+    return partition.leaderSinceMs();
+  }
+
   /** Returns the latest snapshot of the log. */
   public LogView view() {
     return partition.view();

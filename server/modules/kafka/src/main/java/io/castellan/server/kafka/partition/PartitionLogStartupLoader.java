@@ -109,11 +109,14 @@ final class PartitionLogStartupLoader {
               clock,
               (lane, error) -> {});
       groups.add(threads);
+      directories.recovery().remainingLogs(directory.path()).set(partitions.size());
       for (Lane lane : threads.all()) {
+        RecoveryProgress.Loader progress =
+            directories.recovery().addLoader(directory.path(), threads.all().indexOf(lane));
         lane.execute(
             () -> {
               try {
-                loadLogs(directory, remaining);
+                loadLogs(directory, remaining, progress);
               } catch (Error e) {
                 failure = e;
               } finally {
@@ -125,6 +128,7 @@ final class PartitionLogStartupLoader {
     groups.forEach(LaneGroup::start);
     await(finished, groups.stream().mapToInt(group -> group.all().size()).sum(), total, startedMs);
     groups.forEach(LaneGroup::close);
+    directories.recovery().onFinished();
     Error error = failure;
     if (error != null) {
       throw error instanceof LoadGuard.HeapTooSmall ? heapTooSmall() : error;
@@ -201,7 +205,10 @@ final class PartitionLogStartupLoader {
     return text + " perSecond=" + done * 1000L / elapsedMs + " secondsLeft=" + remainingSeconds;
   }
 
-  private void loadLogs(LogDirectory directory, ConcurrentLinkedQueue<TopicPartition> remaining) {
+  private void loadLogs(
+      LogDirectory directory,
+      ConcurrentLinkedQueue<TopicPartition> remaining,
+      RecoveryProgress.Loader progress) {
     TopicPartition partition;
     while ((partition = remaining.poll()) != null
         && !directories.isOffline(directory)
@@ -219,7 +226,10 @@ final class PartitionLogStartupLoader {
                     configFor(directory.directoryOf(partition), config.apply(partition.topic())),
                     owner.deletions(),
                     owner.lane()::assertOwner,
-                    PartitionLogStartupLoader::onSegment,
+                    (id, segment, left) -> {
+                      progress.onSegment(left);
+                      onSegment(id, segment, left);
+                    },
                     clock.wallClockMs())));
       } catch (StorageException e) {
         onFailure(directory, partition, e);
@@ -232,6 +242,7 @@ final class PartitionLogStartupLoader {
             StorageException.corrupt(directory.directoryOf(partition), unexpected.toString()));
       }
       done.incrementAndGet();
+      progress.onLoaded();
     }
   }
 

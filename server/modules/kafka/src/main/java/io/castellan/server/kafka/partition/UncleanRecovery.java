@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.castellan.server.kafka.replication.core.LogEnds;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -35,6 +36,7 @@ final class UncleanRecovery {
   private static final long SNAPSHOT_WAIT_MS = 2000;
 
   private static final long NOTICE_MS = 3000;
+  private static final long RECHECK_MS = 1000;
 
   private final Partition partition;
   private final LogEndLookup lookup;
@@ -44,6 +46,8 @@ final class UncleanRecovery {
   private final Map<Integer, LeaderEpochEndOffset> intactEnds = new TreeMap<>();
   private final Map<Integer, LeaderEpochEndOffset> damagedEnds = new TreeMap<>();
   private final CompletableFuture<Void> completed = new CompletableFuture<>();
+
+  private boolean isOverdue;
 
   /** The end of the log that is being fetched, or null while the followers are awaited. */
   private @Nullable LeaderEpochEndOffset target;
@@ -162,7 +166,21 @@ final class UncleanRecovery {
     }
   }
 
+  /** The wait ends only for replicas that are down, or cannot report. A bad link loses nothing. */
   private void onTimeout() {
+    List<Integer> cutOff = silent.stream().filter(lookup::isCutOff).toList();
+    if (!isWhole() && !cutOff.isEmpty()) {
+      if (!isOverdue) {
+        isOverdue = true;
+        report(
+            Level.WARN,
+            "The partition stays offline after a crash, because this leader cannot reach a running replica that may have its lost records. Repair the link, or stop that broker to give them up",
+            "brokers={}",
+            cutOff.toString());
+      }
+      whileWaiting(RECHECK_MS, this::onTimeout);
+      return;
+    }
     if (!isWhole()) {
       report(
           Level.WARN,

@@ -51,8 +51,10 @@ final class CommitNotifier {
       try (SnapshotReader values =
           SnapshotReader.open(SnapshotFile.path(config.directory(), snapshot))) {
         listener.onSnapshot(snapshot, values);
+        log.stats().onDelivered(values.header().lastTimestampMs());
       }
       delivered = snapshot;
+      log.stats().onSnapshotLoaded(log.snapshotSize(snapshot));
       snapshotter.restart();
     }
     if (delivered.offset() < node.committedOffset()) {
@@ -74,6 +76,7 @@ final class CommitNotifier {
       while (records.next() && records.lastOffset() < node.committedOffset()) {
         RaftBatch batch = RaftBatch.decode(records.batch());
         listener.onCommit(batch);
+        log.stats().onDelivered(batch.timestampMs());
         delivered = new OffsetAndEpoch(batch.endOffset(), batch.epoch());
         snapshotter.onBatch(records.sizeInBytes(), batch.timestampMs());
       }

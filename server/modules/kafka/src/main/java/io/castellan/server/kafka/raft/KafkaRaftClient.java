@@ -147,6 +147,12 @@ public final class KafkaRaftClient implements RaftClient {
   @Override
   public void declareMetrics(MetricRegistry registry) {
     metrics.declare(registry, () -> status, config.quorum().listener(), peers.traffic());
+    stats().declare(registry);
+  }
+
+  @Override
+  public MetadataStats stats() {
+    return log.stats();
   }
 
   @Override

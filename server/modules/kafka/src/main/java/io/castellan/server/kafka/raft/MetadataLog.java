@@ -49,6 +49,7 @@ final class MetadataLog implements RaftStorage {
   private final Clock clock;
   private final LogState state;
   private final SnapshotStore snapshots;
+  private final MetadataStats stats;
   private final QuorumStateFile quorumState;
   private final DataLossFile lossFile;
   private StateFile stateFile;
@@ -91,6 +92,7 @@ final class MetadataLog implements RaftStorage {
         segment.truncate(found.holePosition());
       }
     }
+    stats = new MetadataStats(clock);
     snapshots = new SnapshotStore(directory, found.snapshots());
     snapshots.deleteBefore(state.start());
     log = recover();
@@ -286,7 +288,9 @@ final class MetadataLog implements RaftStorage {
     // The snapshot is verified and durable before the log is deleted. After a crash in between,
     // MetadataLogReader finds segments that do not continue it, and reports them as stale.
     QuorumMembership membership = snapshots.finishDownload(snapshot);
-    if (membership != null) {
+    if (membership == null) {
+      stats.loadErrors.increment();
+    } else {
       try {
         // Epochs without segments would look like a loss of data after a crash.
         DurableFileOps.delete(directory.resolve(LeaderEpochFileCache.FILE));
@@ -302,9 +306,14 @@ final class MetadataLog implements RaftStorage {
     return membership;
   }
 
+  MetadataStats stats() {
+    return stats;
+  }
+
   /** Adopts a snapshot that this node has written, and applies the retention limits. */
   void addSnapshot(OffsetAndEpoch snapshot) {
     snapshots.add(snapshot);
+    stats.onSnapshotWritten(Math.max(0, snapshots.size(snapshot)));
     if (snapshot.offset() <= state.snapshot().offset()) {
       // The leader's snapshot has replaced the log meanwhile.
       snapshots.deleteBefore(state.start());

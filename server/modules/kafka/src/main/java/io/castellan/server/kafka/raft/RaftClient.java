@@ -27,6 +27,9 @@ public interface RaftClient {
   /** Declares {@code kafka.server:type=raft-metrics}. Thread-safe. */
   void declareMetrics(MetricRegistry metrics);
 
+  /** Returns the statistics of the metadata, to which its users add their errors. Thread-safe. */
+  MetadataStats stats();
+
   /** Sets what runs on the lane each time a write finds no space. Call before {@link #start}. */
   void whenDiskFull(Runnable makeRoom);
 

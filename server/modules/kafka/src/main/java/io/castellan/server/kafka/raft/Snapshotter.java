@@ -97,6 +97,7 @@ final class Snapshotter {
     } catch (CancellationException e) {
       return false;
     } catch (RuntimeException e) {
+      log.stats().applyErrors.increment();
       LOG.error(
           "Cannot write a metadata snapshot; the log grows until the next one file={}", file, e);
       return false;

@@ -17,7 +17,9 @@ import io.castellan.server.kafka.tier.metadata.RemoteSegment;
 import io.castellan.server.kafka.tier.metadata.RemoteSegments;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.PerEntityMetrics;
 import io.castellan.server.objectstore.ObjectStore;
 import java.util.List;
 import java.util.Map;
@@ -167,6 +169,9 @@ public final class RemoteLogManager implements RemoteLogService, AutoCloseable {
 
   public void declareMetrics(MetricRegistry registry) {
     context.metrics.declare(registry, context);
+    PerEntityMetrics<?> quotas = registry.forOne(this, MetricLabels.NONE);
+    context.copyQuota.declareMetrics(quotas);
+    context.fetchQuota.declareMetrics(quotas);
   }
 
   /** Abandons the uploads in progress. The next leader deletes what they leave. */

@@ -3,6 +3,9 @@ package io.castellan.server.kafka.tier;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.replication.fetcher.ReplicationRate;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.PerEntityMetrics;
+import io.castellan.server.metrics.WindowedSensor;
 import io.castellan.server.objectstore.UploadThrottle;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -16,6 +19,9 @@ final class RemoteQuota {
 
   private final String prefix;
   private final ReplicationRate rate;
+  private final String kind;
+  private final long windowMs;
+  private final WindowedSensor throttleMs;
   private final Clock clock;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile long bytesPerSecond = Long.MAX_VALUE;
@@ -28,6 +34,11 @@ final class RemoteQuota {
             settings.getInt(prefix + ".quota.window.num"),
             TimeUnit.SECONDS.toMillis(settings.getInt(prefix + ".quota.window.size.seconds")));
     this.clock = clock;
+    this.kind = kind;
+    this.windowMs =
+        settings.getInt(prefix + ".quota.window.num")
+            * TimeUnit.SECONDS.toMillis(settings.getInt(prefix + ".quota.window.size.seconds"));
+    this.throttleMs = new WindowedSensor(clock);
   }
 
   void reconfigure(Settings settings) {
@@ -35,8 +46,26 @@ final class RemoteQuota {
   }
 
   boolean isExceeded() {
-    return bytesPerSecond != Long.MAX_VALUE
-        && rate.perSecond(clock.monotonicMs()) > (double) bytesPerSecond;
+    long limit = bytesPerSecond;
+    double excess =
+        limit == Long.MAX_VALUE ? 0 : rate.perSecond(clock.monotonicMs()) / (double) limit - 1;
+    if (excess > 0) {
+      // As in Apache Kafka, this is how long the rate would take to fall to the limit (KIP-13).
+      throttleMs.record(excess * (double) windowMs);
+    }
+    return excess > 0;
+  }
+
+  /** Declares this quota's attributes of the MBean that both quotas share. */
+  void declareMetrics(PerEntityMetrics<?> mbean) {
+    MBeanNamePrefix type = new MBeanNamePrefix("kafka.server", "RemoteLogManager");
+    String name = "remote-" + kind + "-throttle-time-";
+    String help =
+        " of the recent delays that the "
+            + kind
+            + " quota demanded, in milliseconds; NaN without any";
+    mbean.gauge(type.attribute(name + "avg", "Mean" + help), unused -> throttleMs.average());
+    mbean.gauge(type.attribute(name + "max", "Longest" + help), unused -> throttleMs.max());
   }
 
   /** Counts bytes, but only under a limit, so that a new limit does not punish earlier traffic. */

@@ -21,7 +21,8 @@ final class ClusterImageMetadataLookupTest {
     ClusterMetadataDelta brokers = new ClusterMetadataDelta();
     brokers.setBrokers(Map.of(1, broker(1, "a"), 2, broker(2, "b"), 3, broker(3, "b")));
     ClusterImage image = ClusterImage.empty("c").apply(brokers);
-    ClusterImageMetadataLookup lookup = new ClusterImageMetadataLookup(() -> image, "a", true);
+    ClusterImageMetadataLookup lookup =
+        new ClusterImageMetadataLookup(() -> image, () -> true, "a", true);
     assertEquals(
         Set.of(2, 3),
         IntStream.range(-2, 2)

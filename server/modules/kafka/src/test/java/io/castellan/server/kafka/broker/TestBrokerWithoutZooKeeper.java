@@ -91,6 +91,9 @@ import org.jspecify.annotations.Nullable;
 final class TestBrokerWithoutZooKeeper implements AutoCloseable {
   static final int BROKER = 5;
 
+  /** Whether the broker takes itself to be out of contact with the controller. */
+  volatile boolean isCutOff;
+
   private final AtomicReference<@Nullable Throwable> laneFailure = new AtomicReference<>();
   private final LogDirectories directories;
   private final NettyTransport transport;
@@ -216,7 +219,10 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
                 TransactionStateTopic.NAME,
                 () ->
                     new TransactionCoordinatorShard(
-                        new TxnCoordinatorOptions(1000, 1000, 1000), markers -> {}, () -> false),
+                        new TxnCoordinatorOptions(1000, 1000, 1000),
+                        markers -> {},
+                        id -> {},
+                        () -> 0),
                 log,
                 partition -> idLane),
             Compression.NONE),
@@ -356,7 +362,12 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
   }
 
   /** A cluster without topics or other brokers. */
-  private static final class EmptyClusterLookup implements ClusterMetadataLookup {
+  private final class EmptyClusterLookup implements ClusterMetadataLookup {
+    @Override
+    public boolean isCutOff() {
+      return isCutOff;
+    }
+
     @Override
     public @Nullable String topicName(Uuid topicId) {
       return null;

@@ -362,8 +362,10 @@ class CoordinatorRuntimeTest {
     runtime.submit(
         3, (shard, nowMs, out) -> results.add("ran"), error -> results.add(error.name()));
     drain();
+    assertEquals(1, runtime.partitionCount("loading"));
     loads.poll().run();
     drain();
+    assertEquals(0, runtime.partitionCount("loading"));
     runtime.submit(
         3, (shard, nowMs, out) -> results.add("ran"), error -> results.add(error.name()));
     drain();
@@ -408,6 +410,20 @@ class CoordinatorRuntimeTest {
     }
     lane.close();
     assertEquals(Set.of(lane.name()), respondingThreads);
+  }
+
+  @Test
+  void appendIsTimedUntilItIsWrittenAndUntilItIsCommitted() {
+    AppendTimes times = new AppendTimes();
+    AppendTimes.Timer timer = times.new Timer(clock, (error, offset) -> results.add(error.name()));
+    clock.advanceMs(2);
+    timer.onWritten();
+    clock.advanceMs(30);
+    timer.accept(ErrorCode.NONE, 0L);
+
+    assertEquals(2_000, times.written.read().sum());
+    assertEquals(32_000, times.committed.read().sum());
+    assertEquals(List.of("NONE"), results);
   }
 
   @Test
@@ -469,6 +485,7 @@ class CoordinatorRuntimeTest {
   void retriesFailedLoadWithExponentialBackoff() {
     log.readError = ErrorCode.KAFKA_STORAGE_ERROR;
     lead(3, 0);
+    assertEquals(1, runtime.partitionCount("failed"));
     awaitNextLoad(1000);
     awaitNextLoad(2000);
     runtime.submit(

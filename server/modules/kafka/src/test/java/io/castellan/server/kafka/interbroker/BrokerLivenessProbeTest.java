@@ -9,6 +9,7 @@ import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the liveness probe against a plain server socket. */
-class BrokerLivenessProbeTest {
+public class BrokerLivenessProbeTest {
   private final NettyTransport transport = NettyTransport.open("pulse-test", 1);
   private final Lane lane =
       new Lane("pulse", 1000, Clock.SYSTEM, (failed, cause) -> cause.printStackTrace());
@@ -42,6 +43,7 @@ class BrokerLivenessProbeTest {
         () -> new BrokerLivenessProbe(client, lane, Long.MAX_VALUE, new RecordingListener()));
     connection = broker.accept();
     respondToApiVersions(connection);
+    assertEquals("responded", events.poll(60, TimeUnit.SECONDS));
   }
 
   private BrokerClient newClient(int port) {
@@ -56,13 +58,13 @@ class BrokerLivenessProbeTest {
 
   private final class RecordingListener implements BrokerLivenessProbe.LivenessListener {
     @Override
-    public void onDown() {
-      events.add("gone");
+    public void onRefused() {
+      events.add("refused");
     }
 
     @Override
-    public void onRecovered() {
-      events.add("back");
+    public void onResponded() {
+      events.add("responded");
     }
   }
 
@@ -75,33 +77,33 @@ class BrokerLivenessProbeTest {
   }
 
   @Test
-  void reportsBrokerDownAndRecovered() throws Exception {
+  void reportsRefusalsUntilTheBrokerRespondsAgain() throws Exception {
     int port = broker.getLocalPort();
     broker.close();
     connection.close();
-    assertEquals("gone", events.poll(60, TimeUnit.SECONDS));
+    assertEquals("refused", events.poll(60, TimeUnit.SECONDS));
     broker = new ServerSocket(port, 5, InetAddress.getLoopbackAddress());
     respondToApiVersions(broker.accept());
-    assertEquals("back", events.poll(60, TimeUnit.SECONDS));
+    Await.strictly(() -> "responded".equals(events.poll()));
   }
 
   @Test
-  void doesNotReportBrokerDownIfReconnectSucceeds() throws Exception {
+  void reportsNoRefusalIfReconnectSucceeds() throws Exception {
     connection.close();
     connection = broker.accept();
     respondToApiVersions(connection);
+    assertEquals("responded", events.poll(60, TimeUnit.SECONDS));
     broker.close();
     connection.close();
-    assertEquals(
-        "gone", events.poll(60, TimeUnit.SECONDS), "reported down once the port is closed");
+    assertEquals("refused", events.poll(60, TimeUnit.SECONDS), "reported once the port is closed");
   }
 
   @Test
-  void doesNotReportBrokerDownDuringStartupGracePeriod() throws Exception {
+  void reportsNoRefusalDuringStartupGracePeriod() throws Exception {
     long startNanos = System.nanoTime();
     BrokerClient unreachable = newClient(FreePorts.free());
     lane.execute(() -> new BrokerLivenessProbe(unreachable, lane, 700, new RecordingListener()));
-    assertEquals("gone", events.poll(60, TimeUnit.SECONDS));
+    assertEquals("refused", events.poll(60, TimeUnit.SECONDS));
     assertTrue(
         System.nanoTime() - startNanos >= 700_000_000,
         "reported down before the grace period ended");
@@ -109,7 +111,7 @@ class BrokerLivenessProbeTest {
   }
 
   /** Responds to an ApiVersions v0 request with an empty API list. */
-  private static void respondToApiVersions(Socket socket) throws IOException {
+  public static void respondToApiVersions(Socket socket) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     byte[] request = in.readNBytes(in.readInt());
     DataOutputStream out = new DataOutputStream(socket.getOutputStream());

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.interbroker;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
@@ -25,8 +26,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -274,6 +277,58 @@ class InterBrokerClientTest {
           failureReason(unanswered).contains("no response to StopReplica"),
           failureReason(unanswered));
       assertEquals(-1, socket.getInputStream().read());
+    }
+  }
+
+  @Test
+  void aTimeoutRenewsTheIdleConnectionsToThatHostOnce() throws Exception {
+    CompletableFuture<Short> before = callStopReplica();
+    try (Socket forgotten = peer.accept()) {
+      offer(forgotten, ApiKey.STOP_REPLICA, 3);
+      respond(forgotten, readRequest(forgotten), 11);
+      assertEquals((short) 11, await(before));
+
+      BrokerClient idle = client;
+      client = newClient(transport, peer.getLocalPort(), 200);
+      assertTrue(failureReason(sendStopReplica(1)).contains("no response to StopReplica"));
+      peer.accept().close();
+      client = idle;
+
+      CompletableFuture<Short> after = callStopReplica();
+      assertEquals(-1, forgotten.getInputStream().read());
+      try (Socket renewed = peer.accept()) {
+        offer(renewed, ApiKey.STOP_REPLICA, 3);
+        respond(renewed, readRequest(renewed), 77);
+        assertEquals((short) 77, await(after));
+        CompletableFuture<Short> later = callStopReplica();
+        respond(renewed, readRequest(renewed), 78);
+        assertEquals((short) 78, await(later));
+      }
+    }
+  }
+
+  @Test
+  void closesAnIdleConnectionAndOpensAnotherForTheNextRequest() throws Exception {
+    client =
+        new BrokerClient(
+            transport.eventLoops().next(),
+            transport,
+            Codecs.interpreted(),
+            "127.0.0.1",
+            peer.getLocalPort(),
+            new BrokerClientConfig("test", 2_000, 60_000, 1 << 20)
+                .with(Map.of("connections.max.idle.ms", "100")));
+    for (int error : new int[] {11, 77}) {
+      CompletableFuture<Short> response = sendStopReplica(1);
+      try (Socket socket = peer.accept()) {
+        int correlationId = readRequest(socket);
+        socket.setSoTimeout(300);
+        assertThrows(SocketTimeoutException.class, socket.getInputStream()::read, "not idle yet");
+        respond(socket, correlationId, error);
+        assertEquals((short) error, await(response));
+        socket.setSoTimeout(20_000);
+        assertEquals(-1, socket.getInputStream().read());
+      }
     }
   }
 

@@ -75,7 +75,7 @@ class DownConversionMemoryTest {
     DownConvertedLogSlice.Params params =
         new DownConvertedLogSlice.Params(1, 0, maxBytes, true, 64 << 20);
     DownConvertedLogSlice converted =
-        DownConvertedLogSlice.start(slice, params, executor).records();
+        DownConvertedLogSlice.start(slice, params, executor, records -> {}).records();
     assertNotNull(converted);
     pending.add(converted);
   }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.castellan.server.lane.ManualClock;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.ThreadUtilizationSample;
 import io.castellan.server.net.ConnectionAcceptThrottle;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.net.InetAddress;
@@ -31,6 +33,24 @@ class ConnectionQuotasTest {
     assertEquals(List.of("A"), resumed);
     assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(gate));
     assertEquals(2, quotas.total());
+  }
+
+  @Test
+  void reportsTheTimeWithoutAccepting() {
+    ConnectionQuotas quotas = newQuotas(3, 1, Map.of(), null);
+    MetricRegistry registry = new MetricRegistry();
+    quotas.declareMetrics(registry);
+    ConnectionAcceptThrottle gate = quotas.newListenerGate("A", () -> {});
+    accept(gate);
+    assertEquals(1000, accept(gate));
+    clock.advanceMs(4000);
+    assertEquals(ConnectionAcceptThrottle.UNTIL_OPENED, accept(gate));
+    clock.advanceMs(2000);
+    connections.get(0).close();
+    clock.advanceMs(4000);
+    assertEquals(
+        new ThreadUtilizationSample(3_000_000_000L, 10_000_000_000L),
+        registry.read().families().get(0).samples().get(0).value());
   }
 
   @Test

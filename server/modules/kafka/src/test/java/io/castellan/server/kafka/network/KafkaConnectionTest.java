@@ -38,6 +38,7 @@ import io.castellan.server.net.RequestBoundaryFinder;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
@@ -51,6 +52,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,7 +136,7 @@ class KafkaConnectionTest {
 
   @AfterEach
   void close() {
-    // A coordinator completes every request sooner or later, which releases the request's frame.
+    // A coordinator completes every request sooner or later, which releases its memory.
     joins.forEach(
         join ->
             join.send(new JoinGroup.Response(0, (short) 0, 1, null, "", "", false, "", List.of())));
@@ -155,6 +157,26 @@ class KafkaConnectionTest {
 
     assertEquals(0, receive(SyncGroup.Response.class).errorCode());
     assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void requestThatNeverGetsAResponseKeepsNoBuffer() {
+    List<ByteBuf> reads = new ArrayList<>();
+    connection
+        .pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object read) {
+                reads.add((ByteBuf) read);
+                context.fireChannelRead(read);
+              }
+            });
+    startupGate.open();
+    sendSyncGroup();
+
+    assertEquals(1, syncs.size());
+    assertEquals(Set.of(0), reads.stream().map(ByteBuf::refCnt).collect(Collectors.toSet()));
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.HostCrashDetector;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.simulation.files.FaultyDisk;
@@ -114,6 +115,19 @@ class BrokerDataLossReportingTest {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
       assertEquals(waits, broker.directories.isLost(partition));
       assertTrue(broker.directories.mayHaveLostRecords());
+    }
+  }
+
+  @Test
+  void warningsNameAnOlderCopyAndAnEarlierDoubtAsCauses() {
+    try (var lines = new BrokerLoggingCapture()) {
+      try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
+        broker.directories.recordPossiblyLost(List.of(new TopicPartition("t", 0)));
+      }
+      lines.assertOne("a directory is gone or is an older copy");
+
+      LogDirectories.open(List.of(root)).close();
+      lines.assertOne("may have lost unflushed records", "or the last run ended while");
     }
   }
 

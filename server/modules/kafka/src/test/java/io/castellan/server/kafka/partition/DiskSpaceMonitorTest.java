@@ -1,7 +1,9 @@
 package io.castellan.server.kafka.partition;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.lane.Lane;
@@ -40,6 +42,20 @@ class DiskSpaceMonitorTest {
     clock.advanceMs(995);
     lane.runOnce();
 
+    assertNull(monitor.fault());
+  }
+
+  /** As on a follower whose leader has refused the write that did not fit. */
+  @Test
+  void aNearlyFullDiskIsFreedAsAFullOneButTakesWrites() {
+    DiskSpaceMonitor monitor = new DiskSpaceMonitor(root);
+    monitor.check(1000, 1L << 30);
+    assertFalse(monitor.wasFullSince(0));
+
+    monitor.check(2000, 96 << 10);
+
+    assertTrue(monitor.wasFullSince(0));
+    assertFalse(monitor.wasFullSince(2000));
     assertNull(monitor.fault());
   }
 

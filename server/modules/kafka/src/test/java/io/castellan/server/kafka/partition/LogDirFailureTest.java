@@ -144,9 +144,7 @@ class LogDirFailureTest {
       CompletableFuture<Void> maintenance = new CompletableFuture<>();
       lane.execute(
           () -> {
-            broker
-                .hosted(PARTITION)
-                .runMaintenance(log -> log.applyRetention(System.currentTimeMillis()));
+            broker.hosted(PARTITION).runMaintenance(log -> log.applyRetention(0));
             maintenance.complete(null);
           });
       disk.setFreeSpace(10);

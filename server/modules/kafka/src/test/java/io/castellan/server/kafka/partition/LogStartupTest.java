@@ -11,6 +11,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.heap.LoadGuard;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.LogConfigFixtures;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import io.castellan.server.kafka.log.dir.StrayLog;
@@ -18,11 +19,13 @@ import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.kafka.metadata.AssignedReplica;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.metrics.MetricRegistry;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,6 +74,49 @@ class LogStartupTest {
     }
   }
 
+  @Test
+  void reportsTheLogsThatRemainOnlyWhileItLoadsThem() throws Exception {
+    Files.createDirectories(root.resolve("t-0"));
+    Files.createDirectories(root.resolve("t-1"));
+    try (LogDirectories directories = LogDirectories.open(List.of(root));
+        LaneGroup lanes = lanes()) {
+      MetricRegistry registry = new MetricRegistry();
+      directories.recovery().declareMetrics(registry);
+      List<Integer> remaining = new CopyOnWriteArrayList<>();
+      LogManager logManager =
+          new LogManager(
+              directories,
+              directory -> new LogDirLanes(lanes, lanes.forHash(0), Runnable::run, Runnable::run),
+              lanes.forHash(0),
+              100);
+      var loader =
+          new PartitionLogStartupLoader(
+              directories,
+              partition -> {
+                remaining.add(GaugeReader.read(registry, "remainingLogsToRecover"));
+                return logManager.placement(partition).owner();
+              },
+              topic -> LogConfigFixtures.DEFAULTS,
+              Clock.SYSTEM);
+      loader.run(1, topic -> null);
+      loader.loadedLogs().forEach(loaded -> loaded.partitionLog().closeWithoutFlush());
+      assertEquals(List.of(2, 1), remaining);
+      assertEquals(List.of(), registry.read().families().get(0).samples());
+    }
+  }
+
+  @Test
+  void segmentThatIsBeingRecoveredStillRemains() {
+    RecoveryProgress progress = new RecoveryProgress();
+    MetricRegistry registry = new MetricRegistry();
+    progress.declareMetrics(registry);
+    RecoveryProgress.Loader loader = progress.addLoader(root, 0);
+    loader.onSegment(0);
+    assertEquals(1, GaugeReader.read(registry, "remainingSegmentsToRecover"));
+    loader.onLoaded();
+    assertEquals(0, GaugeReader.read(registry, "remainingSegmentsToRecover"));
+  }
+
   private Path file(String suffix) throws Exception {
     return SegmentFiles.path(Files.createDirectories(root.resolve("t-0")), 0, suffix);
   }
@@ -107,7 +153,7 @@ class LogStartupTest {
     try (LogDirectories opened = LogDirectories.open(List.of(logDir))) {
       StrayLogs.restore(
           StrayLog.in(opened.online().get(0)),
-          Map.of(partition, new AssignedReplica(topicId, 1, true, true, true, false)),
+          Map.of(partition, new AssignedReplica(topicId, 1, true, true, true, List.of())),
           opened);
     }
     assertEquals(topicId, PartitionMetadataFile.read(logDir.resolve("t-0")));

@@ -71,6 +71,11 @@ final class ReplicaTrio implements AutoCloseable {
   /** The replicas from which a leader fetches without that timeout, however slow the caller is. */
   volatile List<Integer> untimedSources = List.of();
 
+  /** Whether the replicas that do not respond count as running. */
+  volatile boolean isCutOff;
+
+  final AtomicInteger cutOffChecks = new AtomicInteger();
+
   /** Whether all are in the ISR, as the ZooKeeper controller leaves it if it suspects them all. */
   boolean wholeIsr;
 
@@ -426,6 +431,12 @@ final class ReplicaTrio implements AutoCloseable {
     @Override
     public long timeoutMs() {
       return (timeoutMs == 0 || untimedSources.contains(source())) ? Integer.MAX_VALUE : timeoutMs;
+    }
+
+    @Override
+    public boolean isCutOff(int broker) {
+      cutOffChecks.incrementAndGet();
+      return isCutOff;
     }
 
     @Override

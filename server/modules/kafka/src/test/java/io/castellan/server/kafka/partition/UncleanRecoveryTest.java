@@ -73,6 +73,24 @@ class UncleanRecoveryTest {
   }
 
   @Test
+  void waitForAReplicaThatIsOnlyCutOffGoesOn() throws Exception {
+    try (ReplicaTrio trio = staggered()) {
+      trio.timeoutMs = 1000;
+      trio.untimedSources = List.of(1, 2);
+      trio.isCutOff = true;
+      trio.cutPower(0, 1);
+      trio.appoint(0);
+      Await.strictly(() -> trio.cutOffChecks.get() > 1);
+      assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER, trio.leader().handle().role().error());
+
+      trio.get(2).start();
+      trio.get(2).takeRole();
+      trio.awaitLeader();
+      assertEquals(ALL, trio.leader().table());
+    }
+  }
+
+  @Test
   void replicaThatSendsNothingIsGivenUp() throws Exception {
     try (ReplicaTrio trio = staggered()) {
       trio.timeoutMs = 1000;

@@ -102,6 +102,12 @@ class KafkaRaftClientTest {
     start(first);
     write("b");
     assertTrue(replica(first).snapshotLoaded);
+    MetricRegistry metrics = new MetricRegistry();
+    replica(first).client.declareMetrics(metrics);
+    assertTrue(
+        metrics.read().families().stream()
+            .filter(family -> family.name().equals("HandleLoadSnapshotCount"))
+            .anyMatch(family -> (Long) family.samples().get(0).value() > 0));
 
     List.copyOf(running.keySet()).forEach(this::stop);
     start(1, 2, 3, BROKER);
@@ -286,6 +292,7 @@ class KafkaRaftClientTest {
               dynamic ? Map.of() : addresses,
               dynamic ? List.copyOf(bootstrap) : List.of(),
               dynamic,
+              true,
               electionTimeoutMs,
               200,
               20_000,

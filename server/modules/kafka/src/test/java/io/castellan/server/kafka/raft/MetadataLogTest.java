@@ -78,6 +78,7 @@ class MetadataLogTest {
             addresses,
             List.of(),
             false,
+            true,
             1,
             1,
             1,
@@ -304,6 +305,7 @@ class MetadataLogTest {
     OffsetAndEpoch end = new OffsetAndEpoch(40, 3);
     log.writeSnapshot(end, 0, Unpooled.wrappedBuffer(new byte[100]));
     assertNull(log.installSnapshot(end));
+    assertEquals(1, log.stats().loadErrors.sum());
     log.close(false);
     assertOpens(25, 2, DataLoss.NONE);
   }

@@ -564,6 +564,10 @@ public final class ControllerStateMachine {
     return reassignments.lastFailure(topicPartition);
   }
 
+  public DeletionCounts deletionCounts() {
+    return deletions.counts();
+  }
+
   /** Returns the operations that are waiting for offline brokers or log directories. */
   public List<StalledControllerOperation> stalledOperations() {
     return StalledControllerOperation.findAll(context, deletions);

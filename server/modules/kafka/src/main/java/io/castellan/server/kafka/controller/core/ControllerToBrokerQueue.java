@@ -196,6 +196,17 @@ public final class ControllerToBrokerQueue {
     lastRound().brokersFirst = true;
   }
 
+  /** Returns the number of requests that wait. One that is sent in parts counts once. */
+  public int size() {
+    int size = 0;
+    for (Round round : rounds) {
+      size += round.leaderAndIsr.isEmpty() && round.unchangedStates.isEmpty() ? 0 : 1;
+      size += round.hasMetadataUpdate ? 1 : 0;
+      size += round.stopReplicas.isEmpty() ? 0 : 1;
+    }
+    return size;
+  }
+
   /** Removes and returns the next request, or null if the queue is empty. */
   public @Nullable QueuedRequest next() {
     Round first;

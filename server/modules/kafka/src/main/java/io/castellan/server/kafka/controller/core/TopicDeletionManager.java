@@ -6,6 +6,7 @@ import io.castellan.server.logs.LogCluster;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -138,6 +139,16 @@ final class TopicDeletionManager {
 
   private boolean isBlocked(StopReplica stop) {
     return !context.isOnline(stop.brokerId(), stop.topicPartition());
+  }
+
+  DeletionCounts counts() {
+    List<StopReplica> stops =
+        pendingReplicaDeletions.values().stream().flatMap(Set::stream).toList();
+    return new DeletionCounts(
+        context.topicsToDelete.size(),
+        stops.size(),
+        (int) context.topicsToDelete.stream().filter(this::isBlocked).count(),
+        (int) stops.stream().filter(this::isBlocked).count());
   }
 
   /** Returns whether any replica of the topic has yet to confirm its deletion. */

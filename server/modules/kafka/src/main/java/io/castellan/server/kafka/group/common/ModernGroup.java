@@ -48,6 +48,9 @@ public abstract class ModernGroup<M, E> implements Group {
       return true;
     }
 
+    /** Notes that the group has a new target assignment. */
+    default void onRebalance(GroupKind kind) {}
+
     /** Notes the last epoch of this group, which is being deleted. */
     default void retireEpoch(int epoch) {}
 
@@ -388,6 +391,7 @@ public abstract class ModernGroup<M, E> implements Group {
   public void setTargetAssignment(Map<String, Set<E>> targets, long nowMs) {
     targets.forEach((memberId, target) -> targetAssignments.put(memberId, Set.copyOf(target)));
     targetEpoch.put(new TargetAssignmentEpoch(epoch(), nowMs));
+    shardHandle.onRebalance(kind());
   }
 
   public ClusterImage image() {

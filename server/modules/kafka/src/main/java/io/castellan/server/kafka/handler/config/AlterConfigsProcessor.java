@@ -203,6 +203,10 @@ final class AlterConfigsProcessor {
                     ? stored
                     : StoredConfigs.requested(stored);
             Map<String, String> after = change.apply(new TreeMap<>(before));
+            if (context.isFencedFrom(before) && context.isFencedFrom(after)) {
+              throw new InvalidAdminRequestException(
+                  ErrorCode.POLICY_VIOLATION, "Topic " + name + " has been promoted.");
+            }
             TopicConfigValidator.validateAltered(
                 name, after, layers().effective(), config.kraft() != null);
             TieringValidator.validate(

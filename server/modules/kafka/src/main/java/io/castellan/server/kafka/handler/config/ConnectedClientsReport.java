@@ -6,6 +6,7 @@ import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.network.SocketServerMetrics;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafkaclient.admin.ReportCalls;
 import java.util.List;
 
 /**
@@ -17,7 +18,7 @@ import java.util.List;
  * for exactly that key, so tools that list a broker's config never see it.
  */
 final class ConnectedClientsReport {
-  static final String KEY = "castellan.connected.clients";
+  static final String KEY = ReportCalls.CLIENTS_KEY;
 
   /**
    * The maximum length of the text that lists the connected clients. It must fit in a Kafka

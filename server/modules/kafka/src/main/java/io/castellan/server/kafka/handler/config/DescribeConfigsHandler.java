@@ -22,8 +22,10 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafkaclient.CopyAppend;
+import io.castellan.server.kafkaclient.admin.ReportCalls;
 import io.castellan.server.kafkaclient.admin.ScramTransfer;
 import io.castellan.server.logging.LoggerLevelManager;
+import io.castellan.server.metrics.CastellanVersion;
 import io.netty.buffer.ByteBufUtil;
 import java.util.AbstractList;
 import java.util.ArrayList;
@@ -31,6 +33,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /**
@@ -118,17 +121,10 @@ public final class DescribeConfigsHandler
             resource.resourceName());
         CacheKey cacheKey = cacheKey(resource);
         if (asksOnlyFor(resource, CopyAppend.VERSION_KEY)) {
-          var version =
-              new ConfigDescription(
-                  CopyAppend.VERSION_KEY,
-                  null,
-                  CopyAppend.VERSION,
-                  ConfigSource.DEFAULT,
-                  false,
-                  true,
-                  List.of(),
-                  "The version of the append that keeps offsets.");
-          return toResult(resource, List.of(version), request, context.version());
+          return version(
+              resource, CopyAppend.VERSION, "The version of the append that keeps offsets.");
+        } else if (asksOnlyFor(resource, ReportCalls.VERSION_KEY)) {
+          return version(resource, CastellanVersion.TEXT, "The version of Castellan.");
         } else if (asksOnlyFor(resource, ScramTransfer.VERSION_KEY)) {
           return toResult(resource, List.of(ScramExport.VERSION), request, context.version());
         } else if (asksOnlyFor(resource, ScramTransfer.EXPORT_KEY)) {
@@ -161,6 +157,16 @@ public final class DescribeConfigsHandler
       } catch (InvalidAdminRequestException e) {
         return errorResult(resource, e.error());
       }
+    }
+
+    /** Responds to a request for one key that no listing includes. */
+    private Result version(
+        DescribeConfigs.Request.Resource resource, String value, String meaning) {
+      String key = Objects.requireNonNull(resource.configurationKeys()).get(0);
+      var version =
+          new ConfigDescription(
+              key, null, value, ConfigSource.DEFAULT, false, true, List.of(), meaning);
+      return toResult(resource, List.of(version), request, context.version());
     }
   }
 

@@ -11,6 +11,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,6 +71,7 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   private final LogSegmentSlice slice;
   private final Params params;
   private final Executor executor;
+  private final LongConsumer onRecords;
   private @Nullable ByteBuf firstChunk;
   private int reservedBytes;
   private int position;
@@ -79,7 +81,9 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   private boolean finished;
   private boolean paddingStarted;
 
-  private DownConvertedLogSlice(LogSegmentSlice slice, Params params, Executor executor) {
+  private DownConvertedLogSlice(
+      LogSegmentSlice slice, Params params, Executor executor, LongConsumer onRecords) {
+    this.onRecords = onRecords;
     this.slice = slice;
     this.params = params;
     this.executor = executor;
@@ -92,9 +96,11 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
    * @param slice the slice to convert, which the caller must not release; it is either handed to
    *     the result or released here
    * @param executor the executor that converts the remaining chunks
+   * @param onRecords receives the number of offsets in each batch that is converted
    */
-  public static StartResult start(LogSegmentSlice slice, Params params, Executor executor) {
-    DownConvertedLogSlice converted = new DownConvertedLogSlice(slice, params, executor);
+  public static StartResult start(
+      LogSegmentSlice slice, Params params, Executor executor, LongConsumer onRecords) {
+    DownConvertedLogSlice converted = new DownConvertedLogSlice(slice, params, executor, onRecords);
     boolean kept = false;
     try {
       ErrorCode error = converted.start();
@@ -176,6 +182,7 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
           finished = true;
           return ErrorCode.NONE;
         }
+        onRecords.accept(Math.max(0, entries.entry().lastOffset() + 1 - nextOffset));
         nextOffset = entries.entry().lastOffset() + 1;
       }
       return ErrorCode.NONE;

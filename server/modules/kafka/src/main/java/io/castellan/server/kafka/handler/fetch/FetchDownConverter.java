@@ -8,6 +8,7 @@ import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.storage.StorageException;
 import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,8 +22,11 @@ final class FetchDownConverter {
   private final int version;
   private final FetchIsolation isolation;
   private final Executor executor;
+  private final LongConsumer onRecords;
 
-  FetchDownConverter(int version, FetchIsolation isolation, Executor executor) {
+  FetchDownConverter(
+      int version, FetchIsolation isolation, Executor executor, LongConsumer onRecords) {
+    this.onRecords = onRecords;
     this.version = version;
     this.isolation = isolation;
     this.executor = executor;
@@ -44,7 +48,7 @@ final class FetchDownConverter {
       while (true) {
         DownConvertedLogSlice.StartResult conversion =
             DownConvertedLogSlice.start(
-                slice, conversionParams(result, slice.sizeInBytes()), executor);
+                slice, conversionParams(result, slice.sizeInBytes()), executor, onRecords);
         if (conversion.error() != ErrorCode.NONE) {
           return PartitionFetchResult.failed(result.topic(), result.target(), conversion.error());
         }

@@ -123,12 +123,19 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
         cache.metric("NumIncrementalFetchPartitionsCached", "Partitions in all fetch sessions"),
         () -> (long) sessions.partitionCount());
 
+    metrics.counter(
+        cache.metric(
+            "IncrementalFetchSessionEvictionsPerSec",
+            "Fetch sessions that had to make room for another"),
+        "evictions",
+        sessions::evictions);
     // All delayed requests use the same purgatory metric names with different labels, so they are
     // registered here.
     Map<String, IntSupplier> delayed = new TreeMap<>();
     delayed.put("Fetch", () -> Math.max(0, delayedCount.intValue()));
     delayed.put(
         "Produce", () -> registry.all().mapToInt(PartitionHandle::delayedProduceCount).sum());
+    delayed.put("ShareFetch", () -> Math.max(0, stats().shareFetches.intValue()));
     if (stats().isTiered()) {
       delayed.put("RemoteFetch", () -> Math.max(0, stats().remoteFetches.intValue()));
       delayed.put("RemoteListOffsets", () -> Math.max(0, stats().remoteSearches.intValue()));

@@ -71,6 +71,10 @@ final class FetchRequestLogReader {
   private long bytesBeyondLimit;
 
   private boolean mustRespond;
+
+  /** Saves a follower's fetch a second lookup of each partition while nothing is reassigned. */
+  private boolean sawReassignment;
+
   private boolean readRecentData;
 
   /**
@@ -130,6 +134,7 @@ final class FetchRequestLogReader {
             : partitions.findForReplica(
                 topic, requested.partition(), replica.brokerId(), requested.currentLeaderEpoch());
     PartitionHandle partition = found.partition();
+    sawReassignment |= replica != null && partition != null && partition.role().isReassigning();
     if (partition == null) {
       return PartitionFetchResult.failed(
           topic,
@@ -166,13 +171,15 @@ final class FetchRequestLogReader {
     // Otherwise a delayed fetch could miss an append that happens between the two steps.
     long bytesBefore = readsToLogEnd ? partition.appendedBytes() : partition.readableBytes();
     LogView view = partition.view();
+    if (!readsToLogEnd && !mayJudge(partition, view, requested)) {
+      return PartitionFetchResult.failed(topic, target, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    }
     if (requested.lastFetchedEpoch() >= 0) {
       LeaderEpochFileCache.Entry end = view.endOffsetForEpoch(requested.lastFetchedEpoch());
       if (end.epoch() == LeaderEpochFileCache.UNDEFINED_EPOCH) {
         return PartitionFetchResult.failed(topic, target, ErrorCode.OFFSET_OUT_OF_RANGE);
       }
-      if (end.epoch() < requested.lastFetchedEpoch()
-          || end.startOffset() < requested.fetchOffset()) {
+      if (diverges(end, requested)) {
         return PartitionFetchResult.diverged(topic, target, view, end);
       }
     }
@@ -199,6 +206,30 @@ final class FetchRequestLogReader {
       replica.recordProgress(partition, role.leaderEpoch(), requested);
     }
     return result;
+  }
+
+  /**
+   * Only the current leader knows what is out of range. A follower may lag or have lost its tail,
+   * and a leader that is cut off may have a successor. A consumer that takes either for the leader
+   * would reset its position, although the partition has it.
+   */
+  private boolean mayJudge(
+      PartitionHandle partition, LogView view, Fetch.Request.Partition requested) {
+    int epoch = requested.lastFetchedEpoch();
+    boolean isAhead =
+        requested.fetchOffset() > view.logEndOffset()
+            || (epoch >= 0 && diverges(view.endOffsetForEpoch(epoch), requested));
+    // The role is read again, because the view may be from after a change of it.
+    PartitionRole role = partition.role();
+    return role.isLeader()
+        ? !isAhead || !partitions.mayBeReplaced(role)
+        : !isAhead && requested.fetchOffset() >= view.logStartOffset();
+  }
+
+  private static boolean diverges(
+      LeaderEpochFileCache.Entry end, Fetch.Request.Partition requested) {
+    return end.epoch() < requested.lastFetchedEpoch()
+        || end.startOffset() < requested.fetchOffset();
   }
 
   /**
@@ -377,9 +408,15 @@ final class FetchRequestLogReader {
     // Give up ownership of the log slice before converting it, so that it is not released twice if
     // the conversion throws.
     results.set(read.index(), before.withoutSlice());
+    long startNanos = System.nanoTime();
     PartitionFetchResult converted =
-        new FetchDownConverter(context.version(), isolation, read.executor())
+        new FetchDownConverter(
+                context.version(),
+                isolation,
+                read.executor(),
+                partitions.metrics(before.topic())::onDownConverted)
             .convert(before, slice, read.view());
+    context.onConverted(System.nanoTime() - startNanos, converted.sizeInBytes());
     results.set(read.index(), converted);
     mustRespond |= converted.error() != ErrorCode.NONE;
     bytes += converted.sizeInBytes() - slice.sizeInBytes();
@@ -514,6 +551,14 @@ final class FetchRequestLogReader {
     }
     BrokerTopicMetrics metrics = partitions.metrics(result.topic());
     metrics.onFetched(result.sizeInBytes(), replica != null);
+    if (sawReassignment
+        && replica != null
+        && result.sizeInBytes() > 0
+        && result.topic() != null
+        && partitions.isAdding(
+            result.topic(), result.target().request().partition(), replica.brokerId())) {
+      metrics.onFetchedForReassignment(result.sizeInBytes());
+    }
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,7 @@ public final class FetchSessionCache {
   private final Clock clock;
   private final long maxParkMs;
   private final ConcurrentHashMap<Integer, FetchSession> sessions = new ConcurrentHashMap<>();
+  private final LongAdder evictions = new LongAdder();
   private final AtomicBoolean creating = new AtomicBoolean();
 
   /**
@@ -240,7 +242,7 @@ public final class FetchSessionCache {
       // partitions forever.
       sessions.values().stream()
           .filter(session -> nowMs - session.lastUsedMs() > MIN_EVICTION_AGE_MS)
-          .forEach(this::remove);
+          .forEach(this::evict);
       if (partitionCount() + size > MAX_PARTITIONS) {
         return false;
       }
@@ -249,7 +251,18 @@ public final class FetchSessionCache {
       return true;
     }
     FetchSession victim = findEvictionCandidate(follower, size, id, nowMs);
-    return remove(victim);
+    return evict(victim);
+  }
+
+  private boolean evict(@Nullable FetchSession session) {
+    boolean removed = remove(session);
+    evictions.add(removed ? 1 : 0);
+    return removed;
+  }
+
+  /** Returns the number of sessions that had to make room for another. */
+  long evictions() {
+    return evictions.sum();
   }
 
   private @Nullable FetchSession findEvictionCandidate(

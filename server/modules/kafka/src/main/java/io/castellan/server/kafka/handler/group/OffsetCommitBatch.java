@@ -13,6 +13,7 @@ import io.castellan.server.kafka.handler.TopicNameOrId;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafkaclient.CopyFence;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,7 @@ public final class OffsetCommitBatch {
   private record Topic(String name, Uuid id, List<Integer> partitions) {}
 
   private final RequestContext context;
+  private final Supplier<ClusterImage> cluster;
   private final ClusterImage image;
   private final boolean byId;
   private final String groupId;
@@ -54,12 +57,13 @@ public final class OffsetCommitBatch {
    */
   public OffsetCommitBatch(
       RequestContext context,
-      ClusterImage image,
+      Supplier<ClusterImage> cluster,
       boolean byId,
       String groupId,
       @Nullable String transactionalId) {
     this.context = context;
-    this.image = image;
+    this.cluster = cluster;
+    this.image = cluster.get();
     this.byId = byId;
     this.groupId = groupId;
     this.transactionalId = transactionalId;
@@ -129,8 +133,26 @@ public final class OffsetCommitBatch {
         };
     groups.submitBrief(
         groupId,
-        (shard, nowMs, out) -> shard.commit(groupId, request, whenCommitted, nowMs, out),
+        (shard, nowMs, out) -> {
+          if (isFenced()) {
+            out.respond(
+                whenCommitted, Collections.nCopies(offsets.size(), ErrorCode.POLICY_VIOLATION));
+          } else {
+            shard.commit(groupId, request, whenCommitted, nowMs, out);
+          }
+        },
         onError);
+  }
+
+  /**
+   * Runs on the coordinator's lane, so that no commit after a promotion can come before this one.
+   */
+  private boolean isFenced() {
+    return context.clientId().equals(CopyFence.CLIENT_ID)
+        && offsets.stream()
+            .anyMatch(
+                offset ->
+                    context.isFencedFrom(cluster.get().topicConfig(offset.partition().topic())));
   }
 
   /** Gives the error to the partitions that have none of their own. */

@@ -61,7 +61,7 @@ public final class OffsetCommitHandler
     }
     boolean byId = context.version() >= IDS_SINCE;
     OffsetCommitBatch batch =
-        new OffsetCommitBatch(context, cluster.get(), byId, request.groupId(), null);
+        new OffsetCommitBatch(context, cluster, byId, request.groupId(), null);
     long nowMs = clock.wallClockMs();
     for (OffsetCommit.Request.Topic topic : request.topics()) {
       batch.addTopic(

@@ -86,6 +86,7 @@ final class InFlightProduceRequest {
 
     @Override
     public void accept(LogAppendResult result) {
+      context.onConverted(result.stats().conversionNanos(), result.stats().temporaryBytes());
       results[t][p] = result;
       if (!written) {
         onBatchWritten();

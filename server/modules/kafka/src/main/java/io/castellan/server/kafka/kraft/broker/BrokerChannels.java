@@ -21,14 +21,19 @@ record BrokerChannels(
   /** How long an admin request waits for a controller. */
   static final int TIMEOUT_MS = 30_000;
 
-  static BrokerChannels open(ControllerFinder controllers, Lane lane, int sessionTimeoutMs) {
+  static BrokerChannels open(
+      ControllerFinder controllers, Lane lane, int sessionTimeoutMs, int socketTimeoutMs) {
     String prefix = "broker-" + controllers.nodeId() + "-";
     return new BrokerChannels(
         new ControllerChannel(
-            controllers, lane, prefix + "heartbeat", Math.max(1, sessionTimeoutMs / 2)),
-        new ControllerChannel(controllers, lane, prefix + "replication", TIMEOUT_MS),
-        new ControllerChannel(controllers, lane, prefix + "forwarding", TIMEOUT_MS),
-        new ControllerChannel(controllers, lane, RequestContext.LOG_CLUSTER_CLIENT_ID, TIMEOUT_MS));
+            controllers,
+            lane,
+            prefix + "heartbeat",
+            Math.max(1, Math.min(socketTimeoutMs, sessionTimeoutMs / 2))),
+        new ControllerChannel(controllers, lane, prefix + "replication", socketTimeoutMs),
+        new ControllerChannel(controllers, lane, prefix + "forwarding", socketTimeoutMs),
+        new ControllerChannel(
+            controllers, lane, RequestContext.LOG_CLUSTER_CLIENT_ID, socketTimeoutMs));
   }
 
   List<ControllerChannel> all() {

@@ -17,6 +17,7 @@ import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.LocalFault;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.metadata.ApiVersionsHandler;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.kraft.image.KraftFeatures;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
@@ -25,8 +26,10 @@ import io.castellan.server.kafka.membership.BrokerResources;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.membership.QuorumVoters;
 import io.castellan.server.kafka.membership.RunRecorder;
 import io.castellan.server.kafka.membership.RunStore;
+import io.castellan.server.kafka.membership.RunningBrokers;
 import io.castellan.server.kafka.membership.StartGuard;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -37,12 +40,16 @@ import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
+import io.castellan.server.kafka.raft.MetadataStats;
 import io.castellan.server.kafka.store.AclStore;
 import io.castellan.server.kafka.store.MetadataStore;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneWatch;
 import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.PerEntityMetrics;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -73,6 +80,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   private final BrokerChannels channels;
   private final AppliedOffset applied;
   private final BrokerStore store;
+  private final RunningBrokers peers;
   private final LaneWatch quorumLane;
   private final AtomicBoolean publishQueued = new AtomicBoolean();
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
@@ -86,15 +94,26 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   private Supplier<List<BrokerEndpoint>> endpoints = List::of;
   private @Nullable MetadataImage published;
   private CompletableFuture<?> rolesApplied = completedFuture(null);
+  private volatile long appliedTimestampMs;
   private volatile boolean closed;
 
-  public KraftBrokerLifecycle(BrokerConfig config, MetadataSource node, Lane lane) {
+  /** Whether this broker is unfenced in the image that was applied last. */
+  private boolean isActive;
+
+  public KraftBrokerLifecycle(
+      BrokerConfig config, MetadataSource node, InterBrokerClientFactory clients, Lane lane) {
+    this.peers = new RunningBrokers(config, clients);
     this.config = config;
     this.settings = requireNonNull(config.kraft());
     this.node = node;
     this.lane = lane;
     this.cache = new MetadataCache(lane, state, image -> {});
-    this.channels = BrokerChannels.open(node.controllers(), lane, settings.session().timeoutMs());
+    this.channels =
+        BrokerChannels.open(
+            node.controllers(),
+            lane,
+            settings.session().timeoutMs(),
+            config.controller().socketTimeoutMs());
     this.applied = new AppliedOffset(node.controllers(), channels.admin(), lane);
     this.store = new BrokerStore(node::image, channels, applied, lane, state);
     store.configs().setNodeCheck(node.configCheck());
@@ -130,7 +149,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   public void checkDirectories() throws Exception {
     RunStore runs = new KraftRunStore(settings, node::image, session()::epoch, store);
     recorder = new RunRecorder(requireNonNull(directories), runs, settings.nodeId());
-    var guard = new StartGuard(directories, runs, store, settings.nodeId());
+    var guard = new StartGuard(directories, runs, store, peers, settings.nodeId());
     recorder.setReplicas(guard.check(config.settings()));
     node.previousRun().check(directories, node.image(), runs.assignedDirectories().keySet());
   }
@@ -264,6 +283,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
    * still name this broker as a leader, in an epoch that belonged to its previous process.
    */
   private void publish() {
+    long timestampMs = node.timestampMs(); // First, so that it is never newer than the image.
     MetadataImage image = node.image();
     MetadataImage before = published;
     if (closed
@@ -295,7 +315,8 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
         reportLogDirEvent();
       }
     }
-    rolesApplied.whenComplete((done, failure) -> lane.execute(() -> onApplied(image, failure)));
+    rolesApplied.whenComplete(
+        (done, failure) -> lane.execute(() -> onApplied(image, timestampMs, failure)));
   }
 
   /**
@@ -308,19 +329,28 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
         .orElse(settings.nodeId());
   }
 
-  private void onApplied(MetadataImage image, @Nullable Throwable failure) {
+  private void onApplied(MetadataImage image, long timestampMs, @Nullable Throwable failure) {
     if (failure != null) {
+      onApplyError();
       throw new IllegalStateException(
           "Failed to apply the metadata at offset " + image.offset(), failure);
     }
     // Heartbeats report this offset, and the controller unfences this broker and lets others stop
     // on the strength of it. So it advances only after the roles of this and all earlier images are
     // applied.
+    if (image.offset() >= applied.get()) {
+      appliedTimestampMs = timestampMs;
+    }
     applied.advance(image.offset());
     joined.complete(null);
     ClusterImage cluster = image.cluster();
-    if (cluster.broker(settings.nodeId()) != null) {
+    boolean wasActive = isActive;
+    isActive = cluster.broker(settings.nodeId()) != null;
+    if (isActive) {
       unfenced.complete(null);
+    } else if (wasActive) {
+      // The controller may have taken a short fault of the network for this broker's death.
+      session().heartbeatNow();
     }
     if (cluster.inactiveBrokers().shuttingDown().stream()
         .anyMatch(id -> cluster.broker(id) != null)) {
@@ -450,6 +480,11 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   }
 
   @Override
+  public QuorumVoters voters() {
+    return node.voters();
+  }
+
+  @Override
   public CompletableFuture<Boolean> confirmImage() {
     CompletableFuture<Boolean> isCurrent = new CompletableFuture<>();
     lane.execute(() -> applied.confirm(isCurrent::complete));
@@ -474,13 +509,44 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void declareMetrics(MetricRegistry registry) {
     node.declareMetrics(registry);
-    registry.gauge(
-        new MBeanNamePrefix("kafka.server", "broker-metadata-metrics")
-            .attribute(
-                "last-applied-record-offset",
-                "The last metadata record that this broker has applied")
-            .withAlias("kafka_server_brokermetadatametrics_last_applied_record_offset"),
-        applied::get);
+    MetadataStats stats = node.controllers().raft().stats();
+    PerEntityMetrics<?> mbean = registry.forOne(this, MetricLabels.NONE);
+    mbean.gauge(
+        attribute(
+            "last-applied-record-offset", "The last metadata record that this broker has applied"),
+        unused -> applied.get());
+    mbean.gauge(
+        attribute(
+            "last-applied-record-timestamp",
+            "When that record was appended, in epoch milliseconds"),
+        unused -> appliedTimestampMs);
+    mbean.gauge(
+        attribute(
+            "last-applied-record-lag-ms",
+            "The age of that record, which grows while the broker gets or applies no metadata"),
+        unused -> Math.max(0, lane.clock().wallClockMs() - appliedTimestampMs));
+    mbean.gauge(
+        attribute(
+            "metadata-load-error-count",
+            "Damaged snapshots from the quorum's leader, and records that could not be replayed"),
+        unused -> stats.loadErrors.sum());
+    mbean.gauge(
+        attribute(
+            "metadata-apply-error-count",
+            "Dynamic configs and roles that could not be applied, and snapshots that could not be written"),
+        unused -> stats.applyErrors.sum());
+  }
+
+  /** The alias is the name that Strimzi's rules for jmx_exporter give. */
+  private static MetricDescriptor attribute(String name, String help) {
+    return new MBeanNamePrefix("kafka.server", "broker-metadata-metrics")
+        .attribute(name, help)
+        .withAlias("kafka_server_brokermetadatametrics_" + name.replace('-', '_'));
+  }
+
+  @Override
+  public void onApplyError() {
+    node.controllers().raft().stats().applyErrors.increment();
   }
 
   /** Does nothing, because only a controlled shutdown ends the session. */

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.health.StopVerdict;
 import io.castellan.server.kafka.kraft.client.ControllerFinder;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.membership.QuorumVoters;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.store.ConfigStore;
@@ -15,6 +16,9 @@ import java.util.concurrent.CompletableFuture;
 public interface MetadataSource {
   /** Returns the newest committed state. */
   MetadataImage image();
+
+  /** Returns when the last record of {@link #image} was appended. It changes after the image. */
+  long timestampMs();
 
   /** Returns whether one of the latest records that this node has replayed removed a topic. */
   boolean wasDeleted(Uuid topicId);
@@ -44,6 +48,8 @@ public interface MetadataSource {
 
   /** Finds out whether the quorum keeps its majority without this node. */
   CompletableFuture<StopVerdict> canStop();
+
+  QuorumVoters voters();
 
   PartitionReplicationStats replicationStats();
 

@@ -10,6 +10,7 @@ import io.castellan.server.kafka.raft.core.RaftBatch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,8 +35,9 @@ public final class MetadataWriter {
 
   private final RaftClient raft;
   private final ArrayDeque<Pending> pending = new ArrayDeque<>();
+  private final LongAdder errors = new LongAdder();
   private MetadataImage committed;
-  private MetadataImage latest;
+  private volatile MetadataImage latest;
   private volatile int epoch = INACTIVE;
 
   public MetadataWriter(RaftClient raft, MetadataImage committed) {
@@ -54,9 +56,14 @@ public final class MetadataWriter {
     return epoch;
   }
 
-  /** Returns the state with every record that this controller has appended. */
+  /** Returns the state with every record that this controller has appended. Thread-safe. */
   MetadataImage latest() {
     return latest;
+  }
+
+  /** Returns the number of decisions that failed unexpectedly. Thread-safe. */
+  long errors() {
+    return errors.sum();
   }
 
   /** Returns the offset that the next record will have. */
@@ -101,6 +108,7 @@ public final class MetadataWriter {
         if (nextOffset() != before) {
           throw e;
         }
+        errors.increment();
         log.error("The controller failed to process a request, and changed nothing", e);
         onFailure.accept(ErrorCode.UNKNOWN_SERVER_ERROR);
       }
@@ -156,6 +164,7 @@ public final class MetadataWriter {
     try {
       next = latest.with(records, raft.endOffset() + records.size() - 1);
     } catch (RuntimeException e) {
+      errors.increment();
       log.error("Refused a change whose metadata records cannot be replayed", e);
       return ErrorCode.INVALID_REQUEST;
     }

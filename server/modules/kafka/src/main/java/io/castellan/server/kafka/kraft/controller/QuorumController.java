@@ -30,6 +30,7 @@ import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.raft.MetadataStats;
 import io.castellan.server.kafka.raft.RaftClient;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.store.AclStore;
@@ -43,7 +44,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.function.ObjIntConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -274,11 +275,8 @@ public final class QuorumController implements ControllerAccess {
   /**
    * Serves the requests that only a KRaft controller gets. Those from nodes need no further
    * authorization.
-   *
-   * @param onHeartbeat receives the broker id of each heartbeat, on its connection's event loop
    */
-  public void serve(KafkaApiHandlerRegistry registry, ObjIntConsumer<RequestContext> onHeartbeat) {
-
+  public void serve(KafkaApiHandlerRegistry registry) {
     registry.<BrokerRegistration.Request, BrokerRegistration.Response>register(
         BrokerRegistration.Request.class,
         (context, request, responder) ->
@@ -287,12 +285,10 @@ public final class QuorumController implements ControllerAccess {
                 error -> responder.send(new BrokerRegistration.Response(0, error.code(), -1))));
     registry.<BrokerHeartbeat.Request, BrokerHeartbeat.Response>register(
         BrokerHeartbeat.Request.class,
-        (context, request, responder) -> {
-          onHeartbeat.accept(context, request.brokerId());
-          decide(
-              () -> cluster.heartbeat(request, responder::send),
-              error -> responder.send(ClusterControl.heartbeatError(error)));
-        });
+        (context, request, responder) ->
+            decide(
+                () -> cluster.heartbeat(request, responder::send),
+                error -> responder.send(ClusterControl.heartbeatError(error))));
     registry.<AssignReplicasToDirs.Request, AssignReplicasToDirs.Response>register(
         AssignReplicasToDirs.Request.class,
         (context, request, responder) ->
@@ -383,9 +379,47 @@ public final class QuorumController implements ControllerAccess {
     }
   }
 
-  /** Declares the metrics that ZooKeeper mode's controller does not have. */
-  public void declareMetrics(MetricRegistry registry) {
+  /**
+   * Declares the metrics that ZooKeeper mode's controller does not have.
+   *
+   * @param timestampMs supplies the time at which the last committed record was appended
+   */
+  public void declareMetrics(
+      MetricRegistry registry, MetadataStats metadata, LongSupplier timestampMs) {
     MBeanNamePrefix type = new MBeanNamePrefix("kafka.controller", "KafkaController");
+    registry.gauge(
+        type.metric(
+            "MetadataErrorCount",
+            "Requests that failed unexpectedly in this controller, and its node's errors in loading and applying metadata"),
+        () -> (int) (writer.errors() + metadata.loadErrors.sum() + metadata.applyErrors.sum()));
+    registry.gauge(
+        type.metric(
+            "LastAppliedRecordOffset",
+            "The last metadata record that this controller has applied or appended"),
+        () -> writer.latest().offset());
+    registry.gauge(
+        type.metric(
+            "LastAppliedRecordTimestamp",
+            "When the last committed record that it has applied was appended, in epoch milliseconds"),
+        timestampMs::getAsLong);
+    registry.gauge(
+        type.metric("LastAppliedRecordLagMs", "The age of that record; 0 on the active controller"),
+        () ->
+            writer.isActive()
+                ? 0
+                : Math.max(0, lane.clock().wallClockMs() - timestampMs.getAsLong()));
+    registry.gauge(
+        type.metric(
+            "EventQueueOperationsStartedCount",
+            "Tasks and timers that the controller thread has run"),
+        lane::progress);
+    registry.counter(
+        new MBeanNamePrefix("kafka.controller", "ControllerStats")
+            .metric(
+                "ElectionFromEligibleLeaderReplicasPerSec",
+                "Elections of an eligible leader replica that was outside the ISR"),
+        "elections",
+        replication::eligibleElections);
     registry.gauge(
         type.metric(
             "FencedBrokerCount", "Registered brokers that are fenced; reported by the controller"),

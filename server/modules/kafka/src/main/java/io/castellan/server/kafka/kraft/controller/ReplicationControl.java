@@ -42,6 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -60,6 +61,7 @@ final class ReplicationControl implements ActiveController {
   private final ElectionConfig config;
   private final PartitionReplicationStats stats;
   private final Clock clock;
+  private final LongAdder eligibleElections = new LongAdder();
 
   /**
    * The reassignments of the current request. One image for all costs less than one for each. They
@@ -122,14 +124,27 @@ final class ReplicationControl implements ActiveController {
           "Elected leaders from outside the ISR, which may lack acknowledged records partitions={}",
           unclean);
     }
+    long eligible = elections.stream().filter(this::electsEligible).count();
     writer.append(records);
     writer.afterCommit(
         error -> {
           if (error == ErrorCode.NONE) {
+            eligibleElections.add(eligible);
             long micros = TimeUnit.NANOSECONDS.toMicros(clock.nanoTime() - startNanos);
             elections.forEach(record -> stats.onElected(micros, record.leaderRecoveryState() > 0));
           }
         });
+  }
+
+  private boolean electsEligible(PartitionChangeRecord record) {
+    TopicImage topic = writer.latest().cluster().topic(record.topicId());
+    PartitionImage before = topic == null ? null : topic.partition(record.partitionId());
+    return before != null && before.details().eligible().contains(record.leader());
+  }
+
+  /** Returns how often an eligible leader replica was elected (KIP-966). Thread-safe. */
+  long eligibleElections() {
+    return eligibleElections.sum();
   }
 
   /**

@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -49,8 +50,15 @@ public abstract class ImageTopics implements TopicStore {
                   partition.leader() == brokerId,
                   partition.candidates().contains(brokerId),
                   partition.candidates().equals(List.of(brokerId)),
+                  // A peer that reports a loss, as a restored one does, needs no check here. The
+                  // controller takes it out of the ISR and the ELR when it registers (see
+                  // ReplicationControl.retire), so it is a candidate beside this broker only once
+                  // it has caught up with a leader.
                   partition.candidates().stream()
-                      .anyMatch(id -> id != brokerId && image.get().cluster().broker(id) != null)));
+                      .filter(id -> id != brokerId)
+                      .map(id -> image.get().cluster().broker(id))
+                      .filter(Objects::nonNull)
+                      .toList()));
         }
       }
     }

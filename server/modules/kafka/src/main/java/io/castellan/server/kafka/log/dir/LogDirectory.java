@@ -99,8 +99,8 @@ public final class LogDirectory implements AutoCloseable {
     this.processCrashed = !hadCleanShutdown && !possibleDataLoss && HostCrashDetector.exists(path);
     if (possibleDataLoss) {
       LOG.warn(
-          "Log directory may have lost unflushed records: the host crashed, or the disk failed or"
-              + " was replaced directory={}",
+          "Log directory may have lost unflushed records: the host crashed, the disk failed or was"
+              + " replaced, or the last run ended while it still doubted its logs directory={}",
           path);
     }
   }

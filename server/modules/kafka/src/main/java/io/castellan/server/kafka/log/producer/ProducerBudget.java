@@ -36,6 +36,7 @@ public final class ProducerBudget {
   private final ProducerStateManager producers;
   private final TxnVerificationState verifications;
   private final Account account;
+  private volatile int producerCount;
 
   public ProducerBudget(
       ProducerStateManager producers, TxnVerificationState verifications, StateBudget budget) {
@@ -60,6 +61,14 @@ public final class ProducerBudget {
   /** Counts the current producers. Touches nothing shared unless their number has changed. */
   public void count() {
     account.set(size() * PRODUCER_BYTES);
+    if (producerCount != producers.size()) {
+      producerCount = producers.size();
+    }
+  }
+
+  /** Returns the number of producer ids at the last {@link #count}. Thread-safe. */
+  public int producerCount() {
+    return producerCount;
   }
 
   /** Estimates the heap for the producers in a log's latest snapshot; 0 if it has none. */

@@ -30,7 +30,8 @@ public record BrokerRun(long number, Map<String, Entry> directories) {
   }
 
   /**
-   * The stored keys of an entry's two flags, {@code stand-in} and {@code awaited}, are released.
+   * Reads what {@link #fields} wrote. Earlier releases store {@link Entry#waitedForDisk} as {@code
+   * stand-in} and {@link Entry#lackedInSyncLog} as {@code awaited}, so those keys stay.
    */
   public static BrokerRun of(Map<String, String> fields) {
     Map<String, Entry> directories = new TreeMap<>();

@@ -24,10 +24,13 @@ import org.jspecify.annotations.Nullable;
  * ------------------------  -----------------  ---------------------------------------------------
  * A directory is restored   isRestored         Its replicas must catch up, and its absent logs are
  * from a backup                                lost. Refuse with LOGS_OLDER if one of these
- *                                              replicas could be elected first (isElectable).
+ *                                              replicas could lead first (couldLeadFirst).
  *
- * A disk is not mounted,    mayBeOnMissing     Start. The absent logs are lost.
- * replaced or removed
+ * It is a copy from within  none               Start, if the run numbers are equal (see below). An
+ * the last run                                 only replica then reuses the offsets that it lacks.
+ *
+ * A disk is not mounted,    mayBeOnMissing     Start. The absent logs are lost: they do not lead
+ * replaced or removed                          until they are back, copied or given up.
  *
  * A disk returns after      isSuperseded       Its replicas must catch up. Refuse as for a backup,
  * another took its place                       unless the directory has no record of any run.
@@ -42,16 +45,26 @@ import org.jspecify.annotations.Nullable;
  * Anything else                                Start.
  * </pre>
  *
- * <p>A <em>lost</em> log never stops the broker: its replica does not lead until it has copied the
- * log from a leader, or the operator has accepted the loss. Meanwhile it logs {@code LOG_LOST}, or
- * {@code ONLY_LOG_LOST} if it is the only replica. A replica that must <em>catch up</em> may be
+ * <p>The table covers only this class. {@code KafkaClusterZnodeInitializer} refuses with {@code
+ * METADATA_MISSING}, {@code LogDirectories} with {@code OTHER_CLUSTER}, and {@code RaftFetcher}
+ * with {@code METADATA_LOG_AHEAD}. More lost logs are listed by {@code StartGuard}, {@code
+ * LogDirectories} (deleted logs, new directories), {@code LostLogGuard.onLoaded} (deleted segments)
+ * and {@code PreviousRun.check} (KRaft without directory ids).
+ *
+ * <p>Being <em>lost</em> is no reason to refuse. Such a replica does not lead until it has copied
+ * the log from a leader, or the operator has accepted the loss. If it has no leader to follow, it
+ * logs {@code LOG_LOST}, or {@code ONLY_LOG_LOST} as the only replica. The exception is an only
+ * replica whose log has vanished from a disk that is present: it leads at once, from its last high
+ * watermark ({@code LostLogGuard.resumeOffset}). A replica that must <em>catch up</em> may be
  * elected, but first fetches what the other replicas have beyond its log. Several accidents can
  * apply at once, and their outcomes add up.
  *
  * <p>The evidence is the {@link BrokerRun}, which the metadata and every directory record at each
  * start and clean stop. Run numbers only show which side is older; the contents show whether that
  * matters. A directory without a record is never taken for an older one, so copies that lack the
- * state file, and everything restored together, start.
+ * state file, and everything restored together, start. In KRaft mode a stop keeps the number of its
+ * start, so a copy that was taken during the last run passes for current, as it does in ZooKeeper
+ * mode after a crash.
  *
  * @param stored the last run that the metadata knows
  * @param directories the online log directories
@@ -94,6 +107,10 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
      * the end of that run doubts its logs, so the most complete one leads. But a peer that has left
      * an ISR and has not stopped cleanly would pass for the only intact replica. With such a
      * lagging peer, the ISRs must be from after the run.
+     *
+     * <p>For example, a run in ZooKeeper mode starts as 5, writes records and stops as 6. The
+     * result is 5, or 6 with a lagging peer. If the next run, 7 to 8, writes nothing, the result
+     * stays.
      */
     public long minSafeRunAtStop(long started, String digest, boolean hasLaggingPeer) {
       long safe = hasLaggingPeer ? started + 1 : started;
@@ -115,15 +132,18 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
    * @param assigned the id of its directory in the metadata, {@link #UNASSIGNED} or {@link
    *     #OFFLINE}
    * @param found the id of the directory that has its log, or null if the log is absent
+   * @param hasRunningPeer whether another in-sync replica is on a broker that has just responded
    */
-  public record Replica(AssignedReplica state, String assigned, @Nullable String found) {}
+  public record Replica(
+      AssignedReplica state, String assigned, @Nullable String found, boolean hasRunningPeer) {}
 
   /**
    * The broker may start if {@code metadataOlder} and {@code logsOlder} are empty.
    *
-   * @param metadataOlder the logs whose records the metadata would hide, delete or truncate
+   * @param metadataOlder the logs whose records the metadata would hide (an unknown topic stays on
+   *     disk, but is not served), delete (by its retention) or truncate (by electing a peer)
    * @param logsOlder the replicas that could be elected although they may lack records
-   * @param lost the absent logs that must not be replaced by empty leaders
+   * @param lost the absent logs that must not be replaced by empty leaders; other checks add more
    * @param outdated the ids of the directories whose replicas must catch up
    */
   public record Verdict(
@@ -186,7 +206,7 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
           } else {
             mayLackRecords = disks.restored.contains(found);
           }
-          if (mayLackRecords && isElectable(replica)) {
+          if (mayLackRecords && couldLeadFirst(replica)) {
             verdict.logsOlder.add(partition);
           }
         });
@@ -239,8 +259,8 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
   }
 
   /** An in-sync peer that runs would lead instead. One that is down may be a backup too. */
-  private static boolean isElectable(Replica replica) {
-    return replica.state.isInSync() && !replica.state.hasRunningPeer();
+  private static boolean couldLeadFirst(Replica replica) {
+    return replica.state.isInSync() && !replica.hasRunningPeer;
   }
 
   // A disk is missing, or has returned.
@@ -280,12 +300,15 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
 
   /**
    * Returns whether the last run has noted that it wrote nothing to a replica on the directories
-   * that are now missing. The metadata cannot always tell: ZooKeeper's names no directories.
+   * that are now missing. ZooKeeper's metadata cannot tell, because it names no directories. In
+   * KRaft mode the entries never have these notes.
    */
   private static boolean wasKeptOffline(Replica replica, Disks disks) {
     if (!isReplicated(replica)) {
+      // Each missing directory was an empty stand-in, in which no such partition is created.
       return !disks.missing.isEmpty() && disks.missing.stream().allMatch(Entry::waitedForDisk);
     }
+    // The log is back, after a run that lacked one. A replica that leads may have been refilled.
     return replica.found != null
         && !replica.state.isLeader()
         && disks.missing.stream().anyMatch(Entry::lackedInSyncLog);
@@ -326,7 +349,12 @@ public record StartDecision(BrokerRun stored, List<Directory> directories) {
     return !retention.equals(directory.retention);
   }
 
-  /** Returns whether the ISRs could elect a replica that lacks some of a directory's records. */
+  /**
+   * Returns whether the ISRs could elect a replica that lacks some of a directory's records. For
+   * example, with a {@code minSafeRun} of 5, metadata that knows only run 4 is from before the last
+   * writes, and misses any replica that fell behind during them. Metadata that knows run 5 is safe,
+   * unless the logs have changed since their clean stop.
+   */
   private boolean hasStaleIsrs(Directory directory, Content content) {
     // Apache Kafka records no run, but the digest shows what it has written since the clean stop.
     String atStop = directory.own().digest();

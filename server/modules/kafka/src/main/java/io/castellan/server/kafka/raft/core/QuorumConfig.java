@@ -14,6 +14,7 @@ import java.util.Map;
  * @param staticVoters {@code controller.quorum.voters}, which the voters in the log override
  * @param bootstrapServers {@code controller.quorum.bootstrap.servers}
  * @param autoJoin {@code controller.quorum.auto.join.enable}
+ * @param earlyFailover {@code castellan.early.failover.enable}
  * @param electionTimeoutMs {@code controller.quorum.election.timeout.ms}
  * @param electionBackoffMaxMs {@code controller.quorum.election.backoff.max.ms}
  * @param fetchTimeoutMs {@code controller.quorum.fetch.timeout.ms}
@@ -28,6 +29,7 @@ public record QuorumConfig(
     Map<Integer, HostPort> staticVoters,
     List<HostPort> bootstrapServers,
     boolean autoJoin,
+    boolean earlyFailover,
     int electionTimeoutMs,
     int electionBackoffMaxMs,
     int fetchTimeoutMs,

@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * Decides when this node stands for election, and whom it votes for.
  *
  * <p>A node that merely suspects the leader asks for pre-votes first, which disturb nobody, and
- * keeps fetching meanwhile. So it may ask early and often. A node that knows that the leader is
- * gone, because it resigned or its port is closed, starts the next epoch at once: Apache Kafka's
- * followers would refuse the pre-vote until their own fetch timeout.
+ * keeps fetching meanwhile. So it may ask early and often, and does so as soon as the leader's port
+ * refuses a connection. A node that knows that the leader has resigned starts the next epoch at
+ * once: Apache Kafka's followers would refuse the pre-vote until their own fetch timeout.
  */
 final class RaftElector {
   private static final Logger LOG = LoggerFactory.getLogger(RaftElector.class);
@@ -65,7 +65,7 @@ final class RaftElector {
   /** Whether a fetch has succeeded since the leader was last suspected. */
   private boolean fetched;
 
-  /** Whether the leader is known to be gone, so that the next ballot starts a new epoch at once. */
+  /** Whether the leader has resigned, so that the next ballot starts a new epoch at once. */
   private boolean skipPreVote;
 
   private int lostBallots;
@@ -290,21 +290,31 @@ final class RaftElector {
     waitMs(config.fetchTimeoutMs());
   }
 
-  /**
-   * Handles evidence that the leader no longer leads. It is proof only if the leader could be
-   * reached before; otherwise a firewall that rejects this node would cause election after
-   * election.
-   *
-   * @param resigned whether the leader said so, in which case it is about to name its successors
-   */
-  void onLeaderGone(boolean resigned) {
-    if (ballot != null || skipPreVote) {
-      return;
+  /** Handles a fetch that the leader has rejected. It is about to name its successors. */
+  void onLeaderResigned() {
+    if (ballot == null && !skipPreVote) {
+      skipPreVote = fetched;
+      suspectLeader(2);
     }
+  }
+
+  /**
+   * Handles a connection that the leader's port has refused. That may be a fault of the link or of
+   * this node, so the pre-vote decides: a voter that still hears the leader denies it.
+   */
+  void onLeaderRefused() {
+    if (ballot == null && !skipPreVote) {
+      // A peer without pre-votes cannot object, but its response shows that this node is not cut
+      // off. If the leader was never reached, a firewall would cause election after election.
+      timeoutMs = fetched ? node.nowMs : timeoutMs;
+      suspectLeader(0);
+    }
+  }
+
+  private void suspectLeader(int turnsToWait) {
     int rank = node.voters().without(node.leader().leaderId()).ids().indexOf(node.id());
-    long standMs = node.nowMs + (long) (Math.max(0, rank) + (resigned ? 2 : 0)) * STAGGER_MS;
+    long standMs = node.nowMs + (long) (Math.max(0, rank) + turnsToWait) * STAGGER_MS;
     deadlineMs = Math.min(deadlineMs, standMs);
-    skipPreVote = fetched;
     leaderAlive = false;
     fetched = false;
   }

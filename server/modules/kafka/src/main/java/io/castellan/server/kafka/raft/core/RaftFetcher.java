@@ -252,8 +252,12 @@ final class RaftFetcher {
     }
     boolean resigned =
         error == ErrorCode.NOT_LEADER_OR_FOLLOWER && response.leader().epoch() == node.epoch();
-    if (attempt.toLeader && (resigned || response.body() == Flag.CONNECTION_REFUSED)) {
-      node.elector.onLeaderGone(resigned);
+    if (attempt.toLeader && resigned) {
+      node.elector.onLeaderResigned();
+    } else if (attempt.toLeader
+        && response.body() == Flag.CONNECTION_REFUSED
+        && config.earlyFailover()) {
+      node.elector.onLeaderRefused();
     }
     long elapsedMs = node.nowMs - attempt.sentMs;
     if (failures++ == 0 && attempt.toLeader && elapsedMs < config.fetchTimeoutMs()) {

@@ -31,7 +31,7 @@ public record RaftResponse(
   public enum Flag implements Body {
     EMPTY,
     VOTE_GRANTED,
-    /** The peer's host refused the connection, so its process is not running. */
+    /** The peer's host refused the connection, so its process may have died. */
     CONNECTION_REFUSED
   }
 

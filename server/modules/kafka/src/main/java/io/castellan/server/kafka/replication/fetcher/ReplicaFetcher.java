@@ -70,7 +70,7 @@ final class ReplicaFetcher {
   private volatile boolean hasStalePartitions;
 
   /** The number of Fetch requests sent, used as their sequence number. */
-  private int fetchCount;
+  private volatile int fetchCount;
 
   /** Whether the replication throttle excluded partitions from the last fetch. */
   private boolean throttled;
@@ -464,7 +464,8 @@ final class ReplicaFetcher {
   }
 
   private void fetch(ReplicaFetcherApiVersions supported) {
-    int number = ++fetchCount;
+    int number = fetchCount + 1;
+    fetchCount = number;
     FollowerFetchSession.RequestData sessionRequest = session.next(supported.fetchesById());
     send(
         ApiKey.FETCH,
@@ -565,5 +566,10 @@ final class ReplicaFetcher {
 
   int leader() {
     return leader;
+  }
+
+  /** Returns the number of Fetch requests sent. Thread-safe. */
+  int fetchCount() {
+    return fetchCount;
   }
 }

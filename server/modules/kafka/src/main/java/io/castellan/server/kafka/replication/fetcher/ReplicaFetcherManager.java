@@ -6,16 +6,20 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.ReplicaFetcherService;
 import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.PerEntityMetrics;
+import io.castellan.server.metrics.RecentRate;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +52,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   private final ClientFactory clientFactory;
   private final Supplier<Long> brokerEpoch;
   private final ConcurrentHashMap<Key, ReplicaFetcher> fetchers = new ConcurrentHashMap<>();
+  private final Map<Key, RecentRate> fetchRates = new ConcurrentHashMap<>();
   private volatile int perLeader;
   private volatile boolean shuttingDown;
 
@@ -136,6 +141,11 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
         MetricDescriptor.of("kafka_server_replicafetchermanager_maxlag", maxLagHelp), maxLag);
     manager.gauge(
         type.metric(
+            "MinFetchRate",
+            "Lowest recent rate of Fetch requests to a leader, per second; 0 without followers"),
+        this::minFetchRate);
+    manager.gauge(
+        type.metric(
             "FailedPartitionsCount",
             "Followers that cannot replicate because of a storage error or invalid data from the"
                 + " leader"),
@@ -151,6 +161,21 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
                     "Records by which a follower is behind its leader, by clientId, topic and"
                         + " partition"),
             PartitionHandle::lag);
+  }
+
+  private double minFetchRate(HostedPartitionRegistry partitions) {
+    // A fetcher outlives its last partition, and then sends nothing.
+    return partitions
+        .all()
+        .filter(each -> each.role().isFollower())
+        .map(
+            each ->
+                new Key(each.role().leader(), each.logDirectory(), index(each.topicPartition())))
+        .distinct()
+        .flatMap(key -> Stream.ofNullable(fetchRates.get(key)))
+        .mapToDouble(RecentRate::perSecond)
+        .min()
+        .orElse(0);
   }
 
   private MetricLabels followerLabels(PartitionHandle follower) {
@@ -171,8 +196,15 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
 
   private ReplicaFetcher createFetcher(Key key) {
     EventLoop loop = loops.next();
-    return new ReplicaFetcher(
-        key.leader, loop, config, brokerEpoch, () -> clientFactory.createClient(key.leader, loop));
+    ReplicaFetcher fetcher =
+        new ReplicaFetcher(
+            key.leader,
+            loop,
+            config,
+            brokerEpoch,
+            () -> clientFactory.createClient(key.leader, loop));
+    fetchRates.put(key, new RecentRate(fetcher::fetchCount, Clock.SYSTEM));
+    return fetcher;
   }
 
   /**

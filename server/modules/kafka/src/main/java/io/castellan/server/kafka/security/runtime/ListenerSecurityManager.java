@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
 public final class ListenerSecurityManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ListenerSecurityManager.class);
 
-  private static final String REMEDY = "Correct or delete the value with kafka-configs.sh";
+  private static final String REMEDY = "Correct or delete the value with castellan config";
 
   private final Settings staticConfig;
   private final DynamicConfigPasswordCipher passwords;

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.tier.metadata;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConnectionTimeouts;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.ListenerSettings;
@@ -26,16 +27,11 @@ public record MetadataLogin(String listener, KafkaClientSecurityConfig security)
    */
   public static @Nullable MetadataLogin of(Settings settings, String role) {
     String prefix = MetadataConfig.of(settings).prefix();
-    Map<String, String> keys = new TreeMap<>();
-    for (String section : List.of(prefix + "common.client.", prefix + role + ".")) {
-      settings
-          .originals()
-          .forEach(
-              (name, value) -> {
-                if (name.startsWith(section)) {
-                  keys.put(name.substring(section.length()), value);
-                }
-              });
+    Map<String, String> keys = clientKeys(settings, role);
+    try {
+      ConnectionTimeouts.check(keys);
+    } catch (ConfigException e) {
+      throw new ConfigException(prefix + "*: " + e.getMessage());
     }
     if (keys.keySet().stream()
         .noneMatch(key -> key.startsWith("ssl.") || key.startsWith("sasl."))) {
@@ -54,6 +50,23 @@ public record MetadataLogin(String listener, KafkaClientSecurityConfig security)
     } catch (ConfigException e) {
       throw new ConfigException(prefix + "*: " + e.getMessage());
     }
+  }
+
+  /** Returns the client properties of the {@code producer} or the {@code consumer}. */
+  public static Map<String, String> clientKeys(Settings settings, String role) {
+    String prefix = MetadataConfig.of(settings).prefix();
+    Map<String, String> keys = new TreeMap<>();
+    for (String section : List.of(prefix + "common.client.", prefix + role + ".")) {
+      settings
+          .originals()
+          .forEach(
+              (name, value) -> {
+                if (name.startsWith(section)) {
+                  keys.put(name.substring(section.length()), value);
+                }
+              });
+    }
+    return keys;
   }
 
   /**

@@ -15,6 +15,7 @@ import io.castellan.server.lane.Failures;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.LogCluster.Placement;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -311,10 +312,10 @@ public final class RemoteLogMetadata implements AutoCloseable {
     }
     if (!placements.isEmpty()) {
       creation.failed(
-          "Topic %s has %d partitions, but %s is %d. Set the key to the count that the topic was created with"
+          "Topic %s has %s, but %s is %d. Set the key to the count that the topic was created with"
               .formatted(
                   TOPIC,
-                  placements.size(),
+                  NumberAndTimeFormatter.count(placements.size(), "partition"),
                   config.prefix() + MetadataConfig.PARTITIONS,
                   config.partitions()));
       return;

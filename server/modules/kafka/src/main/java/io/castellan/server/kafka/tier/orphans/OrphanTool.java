@@ -19,6 +19,7 @@ import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.objectstore.ObjectStore;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -87,8 +88,11 @@ final class OrphanTool {
     List<Integer> leaders = topics.leaders(metadataTopic);
     if (leaders.size() != metadataPartitions) {
       throw new IOException(
-          "The cluster has %d partitions of %s, but the config expects %d. Check that --bootstrap-server is the cluster of that config"
-              .formatted(leaders.size(), metadataTopic, metadataPartitions));
+          "The cluster has %s of %s, but the config expects %d. Check that --bootstrap-server is the cluster of that config"
+              .formatted(
+                  NumberAndTimeFormatter.count(leaders.size(), "partition"),
+                  metadataTopic,
+                  metadataPartitions));
     }
     MetadataScan metadata = new MetadataScan(topics::client, leaders, options.execute);
     OrphanFinder finder = new OrphanFinder(topics, metadata, options.unknownTopicIds);

@@ -8,12 +8,15 @@ import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
+import io.castellan.server.kafka.controller.core.EarlyFailover;
 import io.castellan.server.kafka.interbroker.BrokerLivenessProbe;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.ConcurrentSummaryMetric;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -32,6 +35,7 @@ final class BrokerChannel {
   private final ControllerRequestBuilder defaultRequestBuilder;
   private final Supplier<Map<Integer, BrokerImage>> liveBrokers;
   private final ControllerChannelManager.ResponseListener listener;
+  private final EarlyFailover failover;
   private final Lane lane;
   private final ControllerToBrokerQueue queue;
   private BrokerImage broker;
@@ -43,6 +47,11 @@ final class BrokerChannel {
    * been negotiated.
    */
   private @Nullable ControllerRequestBuilder requestBuilder;
+
+  private final ConcurrentSummaryMetric queueMicros = new ConcurrentSummaryMetric();
+
+  /** Since when the next request has been waiting, or null if none is. */
+  private @Nullable Long waitingSinceNanos;
 
   private boolean requestInFlight;
   private boolean failing;
@@ -60,6 +69,7 @@ final class BrokerChannel {
       ControllerRequestBuilder requestBuilder,
       Supplier<Map<Integer, BrokerImage>> liveBrokers,
       ControllerChannelManager.ResponseListener listener,
+      EarlyFailover failover,
       Lane lane,
       long startupGraceMs) {
     this.broker = broker;
@@ -68,6 +78,7 @@ final class BrokerChannel {
     this.defaultRequestBuilder = requestBuilder;
     this.liveBrokers = liveBrokers;
     this.listener = listener;
+    this.failover = failover;
     this.lane = lane;
     this.livenessProbe = startLivenessProbe(startupGraceMs);
   }
@@ -81,13 +92,15 @@ final class BrokerChannel {
         startupGraceMs,
         new BrokerLivenessProbe.LivenessListener() {
           @Override
-          public void onDown() {
-            listener.onLivenessChanged(broker.id(), true);
+          public void onRefused() {
+            failover.suspect(broker.id());
           }
 
           @Override
-          public void onRecovered() {
-            listener.onLivenessChanged(broker.id(), false);
+          public void onResponded() {
+            if (failover.clear(broker.id())) {
+              listener.onLivenessChanged(broker.id(), false);
+            }
           }
         });
   }
@@ -99,23 +112,11 @@ final class BrokerChannel {
 
   /** Switches to the broker's new endpoint. A request in flight is resent there. */
   void onEndpointChanged(BrokerImage updatedBroker, BrokerClient newClient) {
-    boolean wasDown = livenessProbe.isDown();
     livenessProbe.stop();
     client.close();
     broker = updatedBroker;
     client = newClient;
     livenessProbe = startLivenessProbe(0);
-    if (wasDown) {
-      // The broker was reported as down at its old endpoint, so report it as up again. The new
-      // liveness probe will not do that, because it assumes from the start that the broker is up.
-      // Report it in a separate task, because the controller is still processing another event.
-      lane.execute(
-          () -> {
-            if (!closed) {
-              listener.onLivenessChanged(updatedBroker.id(), false);
-            }
-          });
-    }
   }
 
   /**
@@ -129,10 +130,21 @@ final class BrokerChannel {
   /** Sends the next queued request unless one is in flight. */
   void sendNext() {
     ControllerToBrokerQueue.QueuedRequest queued = requestInFlight || closed ? null : queue.next();
+    long nowNanos = lane.clock().nanoTime();
+    long sinceNanos = waitingSinceNanos == null || queued != null ? nowNanos : waitingSinceNanos;
     if (queued != null) {
+      queueMicros.add(
+          waitingSinceNanos == null
+              ? 0
+              : TimeUnit.NANOSECONDS.toMicros(nowNanos - waitingSinceNanos));
       requestInFlight = true;
       send(queued);
     }
+    waitingSinceNanos = queue.size() == 0 ? null : sinceNanos;
+  }
+
+  ChannelStats stats() {
+    return new ChannelStats(broker.id(), queue.size(), queueMicros);
   }
 
   /** Closes the channel because the broker is gone or the controller has resigned. */

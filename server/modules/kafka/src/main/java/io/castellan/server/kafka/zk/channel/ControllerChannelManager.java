@@ -6,9 +6,11 @@ import io.castellan.server.kafka.controller.core.ControllerEventSideEffects;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
 import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
 import io.castellan.server.kafka.controller.core.ControllerToBrokerQueues;
+import io.castellan.server.kafka.controller.core.EarlyFailover;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.interbroker.PeerNetwork;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
@@ -86,6 +88,7 @@ public final class ControllerChannelManager {
   private final Config config;
   private final InterBrokerClientFactory clientFactory;
   private final ResponseListener listener;
+  private final EarlyFailover failover;
   private final Lane lane;
   private final ControllerRequestBuilder requestBuilder;
   private final ControllerToBrokerQueues queues;
@@ -94,10 +97,15 @@ public final class ControllerChannelManager {
 
   /** Creates a manager without channels. */
   public ControllerChannelManager(
-      Config config, InterBrokerClientFactory clientFactory, ResponseListener listener, Lane lane) {
+      Config config,
+      InterBrokerClientFactory clientFactory,
+      PeerNetwork peers,
+      ResponseListener listener,
+      Lane lane) {
     this.config = config;
     this.clientFactory = clientFactory;
     this.listener = listener;
+    this.failover = peers.newFailover(broker -> listener.onLivenessChanged(broker.id(), true));
     this.lane = lane;
     this.queues = new ControllerToBrokerQueues(config.controllerId());
     this.requestBuilder =
@@ -115,6 +123,7 @@ public final class ControllerChannelManager {
   public void send(ControllerEventSideEffects output) {
     queues.add(output);
     if (output.delta().brokers() != null) {
+      failover.setPeers(queues.all().keySet().stream().map(queues.liveBrokers()::get).toList());
       channels.values().removeIf(this::closeIfStale);
       queues.all().forEach(this::ensureChannel);
       started = true;
@@ -122,10 +131,15 @@ public final class ControllerChannelManager {
     channels.values().forEach(BrokerChannel::sendNext);
   }
 
+  public List<ChannelStats> stats() {
+    return channels.values().stream().map(BrokerChannel::stats).toList();
+  }
+
   /** Closes all channels on resignation. The next controller sends whatever is still queued. */
   public void close() {
     channels.values().forEach(BrokerChannel::close);
     channels.clear();
+    failover.setPeers(List.of());
   }
 
   private boolean closeIfStale(BrokerChannel channel) {
@@ -158,6 +172,7 @@ public final class ControllerChannelManager {
               requestBuilder,
               queues::liveBrokers,
               listener,
+              failover,
               lane,
               // Brokers that registered before this controller was elected are already listening,
               // so they get no startup grace period.

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.zk.controller;
 
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConnectionTimeouts;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
@@ -66,8 +67,7 @@ public record BrokerMembershipConfig(
   public BrokerClientConfig clientConfig(int brokerId) {
     return new BrokerClientConfig(
         Integer.toString(brokerId),
-        config.controller().connectTimeoutMs(),
-        config.controller().socketTimeoutMs(),
+        ConnectionTimeouts.ofBroker(config.settings(), "controller.socket.timeout.ms"),
         MAX_RESPONSE_BYTES);
   }
 

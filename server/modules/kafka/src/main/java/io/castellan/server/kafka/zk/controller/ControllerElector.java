@@ -5,6 +5,7 @@ import io.castellan.server.kafka.zk.data.ControllerZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.lane.Lane;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
@@ -12,7 +13,6 @@ import io.castellan.zk.protocol.message.GetData;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +25,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class ControllerElector {
   private static final Logger log = LoggerFactory.getLogger(ControllerElector.class);
+
+  /** The head start that the others get in an election after this broker has handed over. */
+  private static final int DEFER_MS = 1000;
+
+  /** How long they get it, so that two brokers with a bad link do not just swap the role. */
+  private static final int DEFER_PERIOD_MS = 300_000;
 
   /**
    * Notified when this broker is elected controller or resigns, or when another broker is elected.
@@ -46,13 +52,14 @@ public final class ControllerElector {
 
   private final RetryingZkClient znodes;
   private final int brokerId;
-  private final LongSupplier wallClockMs;
+  private final Lane lane;
   private final IntSupplier highestSeenEpoch;
   private final Listener listener;
   private final Consumer<String> onUnsupported;
   private boolean elected;
   private boolean shuttingDown;
   private boolean standingAside;
+  private long deferUntilMs = Long.MIN_VALUE;
 
   /** The controller epoch that this broker tried to claim in its latest election attempt. */
   private int candidateEpoch = -1;
@@ -74,13 +81,13 @@ public final class ControllerElector {
   public ControllerElector(
       RetryingZkClient znodes,
       int brokerId,
-      LongSupplier wallClockMs,
+      Lane lane,
       IntSupplier highestSeenEpoch,
       Listener listener,
       Consumer<String> onUnsupported) {
     this.znodes = znodes;
     this.brokerId = brokerId;
-    this.wallClockMs = wallClockMs;
+    this.lane = lane;
     this.highestSeenEpoch = highestSeenEpoch;
     this.listener = listener;
     this.onUnsupported = onUnsupported;
@@ -101,11 +108,26 @@ public final class ControllerElector {
             readController();
           } else if (result.error() == KeeperError.NO_NODE) {
             resign("/controller was deleted");
-            if (!shuttingDown && !standingAside) {
-              runForController();
+            if (lane.clock().monotonicMs() < deferUntilMs) {
+              var unused = lane.schedule(DEFER_MS, this::runIfWilling);
+            } else {
+              runIfWilling();
             }
           }
         });
+  }
+
+  private void runIfWilling() {
+    if (!shuttingDown && !standingAside) {
+      runForController();
+    }
+  }
+
+  /** Resigns as controller, and runs again only if no other broker does. */
+  public void handOver() {
+    deferUntilMs = lane.clock().monotonicMs() + DEFER_PERIOD_MS;
+    deleteControllerZnodeIfOwnedBy(
+        znodes.sessionId(), "broker " + brokerId + " cannot reach a running broker");
   }
 
   /** Resigns as controller before shutdown, and stops taking part in controller elections. */
@@ -332,7 +354,7 @@ public final class ControllerElector {
   private void runForController(int lastEpoch, int epochVersion) {
     int epoch = Math.max(lastEpoch, highestSeenEpoch.getAsInt()) + 1;
     candidateEpoch = epoch;
-    byte[] controller = new ControllerZnode(brokerId, wallClockMs.getAsLong(), -1).encode();
+    byte[] controller = new ControllerZnode(brokerId, lane.clock().wallClockMs(), -1).encode();
     List<ZkMultiOperation> writes =
         List.of(
             znodes.createOp(ControllerZnode.PATH, controller, CreateMode.EPHEMERAL),

@@ -4,8 +4,10 @@ import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.controller.core.ControllerConfig;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
+import io.castellan.server.kafka.controller.core.FailoverReview;
 import io.castellan.server.kafka.controller.core.MinIsrResolver;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.interbroker.PeerNetwork;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
@@ -25,14 +27,19 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
 
   private static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
 
+  /** How much later than its timeout a session may expire, as after an election in ZooKeeper. */
+  private static final int SESSION_SLACK_MS = 10_000;
+
   private final BrokerMembershipConfig membershipConfig;
   private final KafkaZnodeSchemaVersions format;
   private final RetryingZkClient znodes;
   private final LocalBrokerChannel localBroker;
   private final PartitionReplicationStats stats;
   private final InterBrokerClientFactory clientFactory;
+  private final PeerNetwork peers;
   private final Lane lane;
   private final Runnable onFenced;
+  private final FailoverReview review;
   private volatile int lastEpoch;
   private @Nullable ControllerStateMachineRunner driver;
   private boolean closed;
@@ -41,6 +48,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
    * Creates the object that starts and stops this broker's controller.
    *
    * @param onFenced runs when a ZooKeeper write shows that another controller has been elected
+   * @param handOver leaves the controller's role to another broker
    */
   public ControllerLifecycle(
       BrokerMembershipConfig membershipConfig,
@@ -49,16 +57,21 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
       LocalBrokerChannel localBroker,
       PartitionReplicationStats stats,
       InterBrokerClientFactory clientFactory,
+      PeerNetwork peers,
       Lane lane,
-      Runnable onFenced) {
+      Runnable onFenced,
+      Runnable handOver) {
     this.membershipConfig = membershipConfig;
     this.format = format;
     this.znodes = znodes;
     this.localBroker = localBroker;
     this.stats = stats;
     this.clientFactory = clientFactory;
+    this.peers = peers;
     this.lane = lane;
     this.onFenced = onFenced;
+    long sessionMs = membershipConfig.config().zooKeeper().sessionTimeoutMs();
+    this.review = new FailoverReview(sessionMs + SESSION_SLACK_MS, peers, handOver);
   }
 
   /**
@@ -107,6 +120,8 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
             localBroker,
             stats,
             clientFactory,
+            peers,
+            review,
             lane);
     driver = newDriver;
     newDriver.start();

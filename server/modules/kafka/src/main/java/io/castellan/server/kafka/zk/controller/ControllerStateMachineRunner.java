@@ -8,13 +8,16 @@ import io.castellan.server.kafka.controller.core.ControllerEventSideEffects;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
 import io.castellan.server.kafka.controller.core.ElectionType;
+import io.castellan.server.kafka.controller.core.FailoverReview;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.controller.core.MetadataWrite;
 import io.castellan.server.kafka.controller.core.StoredTopic;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.interbroker.PeerNetwork;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.zk.channel.ChannelStats;
 import io.castellan.server.kafka.zk.channel.ControllerChannelManager;
 import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.data.TopicDeletionMarkerZnode;
@@ -63,6 +66,7 @@ public final class ControllerStateMachineRunner
   private final PendingPartitionWrites waiters = new PendingPartitionWrites();
   private final ElectionMetrics electionMetrics;
   private final RateLimitedPartitionLogger leaderAndIsrErrorLog;
+  private final FailoverReview review;
 
   /**
    * The watch events received during the initial load. They are handled after the load rather than
@@ -101,7 +105,10 @@ public final class ControllerStateMachineRunner
       LocalBrokerChannel localBroker,
       PartitionReplicationStats stats,
       InterBrokerClientFactory clientFactory,
+      PeerNetwork peers,
+      FailoverReview review,
       Lane lane) {
+    this.review = review;
     this.controller = controller;
     this.membershipConfig = membershipConfig;
     this.znodes = znodes;
@@ -119,6 +126,7 @@ public final class ControllerStateMachineRunner
         new ControllerChannelManager(
             membershipConfig.channelManagerConfig(localBroker.brokerId(), controller.epoch()),
             clientFactory,
+            peers,
             this,
             lane);
     this.brokerAndTopicWatcher =
@@ -226,6 +234,10 @@ public final class ControllerStateMachineRunner
 
   public ControllerStateMachine controller() {
     return controller;
+  }
+
+  List<ChannelStats> channelStats() {
+    return channelManager.stats();
   }
 
   PendingPartitionWrites waiters() {
@@ -461,10 +473,10 @@ public final class ControllerStateMachineRunner
           "Detected that a broker's process is down; moving its partition leadership to other"
               + " brokers without waiting for its ZooKeeper session to expire broker={}",
           broker);
-      execute(controller.onControlledShutdown(broker));
+      execute(review.onDown(controller, this::isActive, broker));
     } else {
       log.info("Broker that was considered down is reachable again broker={}", broker);
-      execute(controller.onControlledShutdownCancelled(broker));
+      execute(review.onUp(controller, broker));
     }
   }
 

@@ -10,6 +10,7 @@ import io.castellan.server.kafka.zk.controller.BrokerMembershipConfig;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -134,7 +135,9 @@ final class ControlledShutdownRequester {
     if (error != ErrorCode.NONE) {
       retry(error.toString());
     } else if (remaining > 0) {
-      retry(remaining + " partitions have no other in-sync replica");
+      retry(
+          "no other replica is in sync for "
+              + NumberAndTimeFormatter.count(remaining, "partition"));
     } else {
       log.info("Controlled shutdown succeeded");
       finish();

@@ -1,14 +1,17 @@
 package io.castellan.server.kafka.zk.membership;
 
 import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.kafka.controller.core.EarlyFailover;
 import io.castellan.server.kafka.interbroker.BrokerLivenessProbe;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.interbroker.PeerNetwork;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Lane;
+import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +26,7 @@ final class RemoteControllerConnection {
   private final Supplier<BrokerClientConfig> clientConfig;
   private final ListenerSettings listeners;
   private final Lane lane;
-  private final IntConsumer onControllerDown;
+  private final EarlyFailover failover;
   private @Nullable BrokerImage controller;
   private @Nullable BrokerClient client;
   private @Nullable BrokerLivenessProbe livenessProbe;
@@ -40,6 +43,7 @@ final class RemoteControllerConnection {
       InterBrokerClientFactory clientFactory,
       Supplier<BrokerClientConfig> clientConfig,
       ListenerSettings listeners,
+      PeerNetwork peers,
       Lane lane,
       IntConsumer onControllerDown) {
     this.image = image;
@@ -47,7 +51,7 @@ final class RemoteControllerConnection {
     this.clientConfig = clientConfig;
     this.listeners = listeners;
     this.lane = lane;
-    this.onControllerDown = onControllerDown;
+    this.failover = peers.newFailover(broker -> onControllerDown.accept(broker.id()));
   }
 
   /** Returns the controller, or null if it is unknown or has no usable endpoint. */
@@ -87,22 +91,25 @@ final class RemoteControllerConnection {
         Long.MAX_VALUE,
         new BrokerLivenessProbe.LivenessListener() {
           @Override
-          public void onDown() {
-            onControllerDown.accept(broker);
+          public void onRefused() {
+            failover.suspect(broker);
           }
 
           @Override
-          public void onRecovered() {
-            // Do nothing when a controller that was unreachable responds again. Whether it is still
-            // the controller is decided by the election in ZooKeeper.
+          public void onResponded() {
+            // Whether it is still the controller is decided by the election in ZooKeeper.
+            failover.clear(broker);
           }
         });
   }
 
   /** Connects to the current controller if it is remote, and disconnects otherwise. */
-  void onImageChanged(boolean controllerIsRemote) {
-    if (controllerIsRemote) {
+  void onImageChanged(int self) {
+    ClusterImage current = image.get();
+    if (current.controllerId() != self) {
       client();
+      failover.setPeers(
+          current.brokers().values().stream().filter(broker -> broker.id() != self).toList());
     } else {
       close();
     }
@@ -118,5 +125,6 @@ final class RemoteControllerConnection {
       client = null;
     }
     controller = null;
+    failover.setPeers(List.of());
   }
 }

@@ -4,7 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.kafka.protocol.message.AlterPartition;
+import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.ControlledShutdown;
+import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.LeaderAndIsr;
 import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
@@ -26,15 +28,20 @@ import io.castellan.server.kafka.handler.controller.ControllerRequestContext;
 import io.castellan.server.kafka.handler.controller.LeaderAndIsrHandler;
 import io.castellan.server.kafka.handler.controller.StopReplicaHandler;
 import io.castellan.server.kafka.handler.controller.UpdateMetadataHandler;
+import io.castellan.server.kafka.interbroker.BrokerLivenessProbe;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.interbroker.PeerNetwork;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.BrokerResources;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.membership.RunRecorder;
+import io.castellan.server.kafka.membership.RunningBrokers;
 import io.castellan.server.kafka.membership.StartGuard;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metrics.ControllerMetrics;
+import io.castellan.server.kafka.network.InboundConnections;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
@@ -46,11 +53,13 @@ import io.castellan.server.kafka.zk.controller.ControllerElector;
 import io.castellan.server.kafka.zk.controller.ControllerLifecycle;
 import io.castellan.server.kafka.zk.controller.ControllerStateMachineRunner;
 import io.castellan.server.kafka.zk.controller.LocalBrokerChannel;
+import io.castellan.server.kafka.zk.controller.ZkControllerMetrics;
 import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.data.ProducerIdBlockZnode;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.StoredImageReader;
 import io.castellan.server.kafka.zk.store.ZkAclStore;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
@@ -68,9 +77,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -88,6 +99,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   private static final Logger log = LoggerFactory.getLogger(ZkBrokerLifecycle.class);
   private static final int REGISTRATION_RETRY_MS = 1000;
   private static final int REJOIN_RETRY_MS = 10_000;
+  private static final int CURRENT_IMAGE_TIMEOUT_MS = 2_500;
 
   /**
    * The name of the file in which the broker saves its ZooKeeper session credentials. It can be
@@ -97,6 +109,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
 
   private final BrokerMembershipConfig membershipConfig;
   private final InterBrokerClientFactory clientFactory;
+  private final PeerNetwork peers;
   private final Lane lane;
   private final ZkSessionFile sessionFile;
   private final ZkClient zk;
@@ -105,6 +118,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   private final MetadataCache metadataCache;
   private final ZkMetadataStore store;
   private final SeenChanges changes;
+  private final StoredImageReader storedImage;
   private final Withdrawals withdrawals = new Withdrawals();
   private final ZkControllerClient controllerClient;
   private final PartitionReplicationStats replicationStats = new PartitionReplicationStats();
@@ -139,6 +153,9 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
       @Nullable Path sessionFile) {
     this.membershipConfig = membershipConfig;
     this.clientFactory = clientFactory;
+    BrokerConfig config = membershipConfig.config();
+    this.peers =
+        new PeerNetwork(config, clientFactory.transport(config.listeners().interBroker()), lane);
     this.lane = lane;
     this.sessionFile =
         new ZkSessionFile(sessionFile, membershipConfig.config().settings().originals());
@@ -156,12 +173,20 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
         ZkClient.start(servers, zkSettings, lane, sessionStats.wrap(new SessionEventHandler()));
     this.znodes = new RetryingZkClient(zk, new BrokerZnodeAclPolicy(connect.setsAcls()));
     this.changes = new SeenChanges(znodes);
+    this.storedImage =
+        new StoredImageReader(znodes, metadataCache::currentImage, metadataCache::brokerId);
     this.store =
         new ZkMetadataStore(
             znodes, membershipConfig.format(), lane, state, metadataCache, this::activeController);
     this.controllerClient =
         new ZkControllerClient(
-            membershipConfig, clientFactory, lane, metadataCache, store, this::onControllerDown);
+            membershipConfig,
+            clientFactory,
+            peers,
+            lane,
+            metadataCache,
+            store,
+            this::onControllerDown);
   }
 
   /**
@@ -248,7 +273,8 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void checkDirectories() throws Exception {
     recorder = new RunRecorder(requireNonNull(directories), runs(), metadataCache.brokerId());
-    var guard = new StartGuard(directories, runs(), store, metadataCache.brokerId());
+    var peers = new RunningBrokers(membershipConfig.config(), clientFactory);
+    var guard = new StartGuard(directories, runs(), store, peers, metadataCache.brokerId());
     recorder.setReplicas(guard.check(membershipConfig.config().settings()));
     olderThanTopic = LogsWithoutId.olderThanTopic(directories, znodes, lane);
   }
@@ -324,6 +350,18 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
     registry.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(context));
     registry.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(context));
     registry.register(StopReplica.Request.class, new StopReplicaHandler(context));
+
+    InboundConnections inbound = peers.inbound();
+    registry.observe(
+        ApiVersions.Request.class,
+        (caller, request) -> inbound.onRequest(caller, BrokerLivenessProbe.senderOf(caller)));
+    // Apache Kafka's brokers send no probes.
+    registry.observe(
+        Fetch.Request.class,
+        (caller, request) -> inbound.onRequest(caller, InboundConnections.senderOf(request)));
+    registry.observe(
+        UpdateMetadata.Request.class,
+        (caller, request) -> inbound.onRequest(caller, request.controllerId()));
   }
 
   /** Also takes part in the controller election. */
@@ -437,6 +475,17 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   }
 
   @Override
+  public CompletableFuture<Optional<ClusterImage>> currentImage() {
+    if (!isConnected()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    CompletableFuture<Optional<ClusterImage>> image = new CompletableFuture<>();
+    lane.execute(() -> storedImage.read(image::complete));
+    return image.completeOnTimeout(
+        Optional.empty(), CURRENT_IMAGE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
   public void declareMetrics(MetricRegistry registry) {
     sessionStats.declareMetrics(registry);
     registry.histogram(
@@ -445,10 +494,8 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
                 "ZooKeeperRequestLatencyMs",
                 "Time from submitting a ZooKeeper request until its response, in milliseconds"),
         zk.latencyMicros());
-    registry.gauge(
-        new MBeanNamePrefix("kafka.controller", "ControllerEventManager")
-            .metric("EventQueueSize", "Tasks that wait for the controller thread"),
-        lane::depth);
+    ControllerMetrics.declareEventQueue(registry, lane);
+    ZkControllerMetrics.declare(registry, lane, this::activeController);
   }
 
   @Override
@@ -546,8 +593,10 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
                 lane),
             replicationStats,
             clientFactory,
+            peers,
             lane,
-            () -> requireNonNull(membership).elector.onFenced());
+            () -> requireNonNull(membership).elector.onFenced(),
+            () -> requireNonNull(membership).elector.handOver());
     controllerClient.onJoined(controller);
     membership =
         new Membership(
@@ -555,7 +604,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
             new ControllerElector(
                 znodes,
                 brokerId,
-                lane.clock()::wallClockMs,
+                lane,
                 () -> controllerClient.onControllerEpoch(0),
                 controller,
                 this::onUnknownFeature),
@@ -672,9 +721,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
 
   private void onImagePublished(ClusterImage image) {
     if (membership != null && !closed) {
-      controllerClient
-          .connection()
-          .onImageChanged(image.controllerId() != metadataCache.brokerId());
+      controllerClient.connection().onImageChanged(metadataCache.brokerId());
     }
   }
 

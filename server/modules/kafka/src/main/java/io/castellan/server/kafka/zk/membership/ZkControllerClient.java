@@ -3,6 +3,7 @@ package io.castellan.server.kafka.zk.membership;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.interbroker.PeerNetwork;
 import io.castellan.server.kafka.membership.AlterPartitionManager;
 import io.castellan.server.kafka.membership.BrokerClientSender;
 import io.castellan.server.kafka.membership.ControllerClient;
@@ -49,6 +50,7 @@ public final class ZkControllerClient implements ControllerClient {
   ZkControllerClient(
       BrokerMembershipConfig membershipConfig,
       InterBrokerClientFactory clientFactory,
+      PeerNetwork peers,
       Lane lane,
       MetadataCache metadataCache,
       ZkMetadataStore store,
@@ -63,6 +65,7 @@ public final class ZkControllerClient implements ControllerClient {
             clientFactory,
             () -> membershipConfig.clientConfig(metadataCache.brokerId()),
             membershipConfig.config().listeners(),
+            peers,
             lane,
             onControllerDown);
   }

@@ -136,7 +136,8 @@ public final class ZkTopicStore implements TopicStore {
                 Stream.concat(state.isr().stream(), state.eligible().stream())
                     .filter(id -> id != brokerId)
                     .map(brokers::get)
-                    .anyMatch(peer -> peer != null && !peer.possibleDataLoss())));
+                    .filter(peer -> peer != null && !peer.possibleDataLoss())
+                    .toList()));
       }
     }
   }

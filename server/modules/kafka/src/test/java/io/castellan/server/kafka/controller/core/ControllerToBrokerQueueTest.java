@@ -49,9 +49,11 @@ final class ControllerToBrokerQueueTest {
     queue.add(leaderAndIsr(T0, 4, false));
     queue.add(topic(3), List.of(partition(3)));
     queue.add(topic(4), List.of(partition(4)));
+    assertEquals(2, queue.size());
     assertEquals(
         new ControllerToBrokerQueue.LeaderAndIsrBatch(List.of(leaderAndIsr(T0, 4, true))),
         queue.next());
+    assertEquals(1, queue.size());
     assertEquals(
         new ControllerToBrokerQueue.UpdateMetadataBatch(List.of(topic(4)), List.of()),
         queue.next());

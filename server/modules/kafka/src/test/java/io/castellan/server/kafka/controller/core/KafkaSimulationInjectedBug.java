@@ -35,5 +35,7 @@ enum KafkaSimulationInjectedBug {
    */
   REPORTS_END_OFFSET_TOO_EARLY,
   /** Injected bug: a read_committed consumer gets records of open transactions. */
-  READS_OPEN_TRANSACTIONS
+  READS_OPEN_TRANSACTIONS,
+  /** Injected bug: a refusing broker is taken for dead although its own connections are open. */
+  IGNORES_INBOUND_CONNECTIONS
 }

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.controller.core;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
@@ -59,6 +61,11 @@ final class SimulatedBroker {
   private boolean dataLossReported;
 
   @Nullable SimulatedController controller;
+
+  /**
+   * Whether this broker has handed the controller's role over, and so lets the others run first.
+   */
+  private boolean defers;
 
   SimulatedBroker(
       int id,
@@ -121,7 +128,11 @@ final class SimulatedBroker {
   private void onEvent(Object event) {
     if (event.equals("controller")) {
       stopController();
-      runForController();
+      if (defers) {
+        scheduler.schedule(200, 200, this::runForController);
+      } else {
+        runForController();
+      }
     } else if (controller != null) {
       controller.onEvent(event);
     }
@@ -143,6 +154,40 @@ final class SimulatedBroker {
             controller.start();
           }
         });
+  }
+
+  /** Deletes the controller znode if the given broker holds it. */
+  void evictController(int holder) {
+    if (session != null) {
+      session.call(
+          () -> {
+            if (zooKeeper.controller == holder) {
+              zooKeeper.deleteControllerZnode();
+            }
+            return holder;
+          },
+          done -> {});
+    }
+  }
+
+  void handOver() {
+    defers = true;
+    evictController(id);
+  }
+
+  /** Cuts the broker off from ZooKeeper until {@link #loseSession}. */
+  void cutOffFromZooKeeper() {
+    requireNonNull(session).expire();
+    long lostEpoch = epoch;
+    int timeoutMs = SimulationEventScheduler.LONG_SESSION_MS;
+    scheduler.schedule(timeoutMs, timeoutMs, () -> zooKeeper.unregister(id, lostEpoch));
+  }
+
+  /** Kills the broker process, whose registration stays for a long session. */
+  void crashWithLongSession() {
+    cutOffFromZooKeeper();
+    epoch = -1;
+    crash();
   }
 
   /**
@@ -426,7 +471,9 @@ final class SimulatedBroker {
             + change
             + " with "
             + replica);
-    if (activeController != null && !scheduler.chance(5)) {
+    if (activeController != null
+        && scheduler.links.allows(id, controllerId)
+        && !scheduler.chance(5)) {
       long brokerEpoch = epoch;
       IsrChangeRequest request =
           new IsrChangeRequest(
@@ -521,7 +568,7 @@ final class SimulatedBroker {
     FollowerFetchStateMachine.Step step = fetchState.next();
     if (step instanceof FollowerFetchStateMachine.Fetch fetch) {
       replica.fetchDeadlineMs = now() + FETCH_TIMEOUT_MS;
-      if (!scheduler.chance(3)) {
+      if (scheduler.links.allows(id, leader.id) && !scheduler.chance(3)) {
         int leaderEpoch = replica.leaderEpoch;
         long brokerEpoch = epoch;
         scheduler.schedule(

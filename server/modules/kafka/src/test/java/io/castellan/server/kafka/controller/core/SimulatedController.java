@@ -213,7 +213,8 @@ final class SimulatedController {
         1,
         scheduler.chance(10) ? 80 : 8,
         () -> {
-          boolean lost = !target.isListening() || scheduler.chance(5);
+          boolean lost =
+              !target.isListening() || !scheduler.links.allows(host.id, id) || scheduler.chance(5);
           Map<TopicPartition, ErrorCode> errors =
               lost ? null : target.receive(host.id, epoch, brokerEpoch, request);
           scheduler.schedule(

@@ -11,11 +11,17 @@ import org.jspecify.annotations.Nullable;
 final class SimulationEventScheduler {
   private static final @Nullable String TRACE = System.getProperty("castellan.simulation.trace");
 
+  /** The session timeout in the runs with bad links, which is long enough for early failover. */
+  static final int LONG_SESSION_MS = 5_000;
+
   final Random random;
   final KafkaSimulationInjectedBug injectedBug;
 
   /** Set when producers stop sending. */
   boolean producersStopped;
+
+  /** The links between the brokers. */
+  LinkFault links = LinkFault.NONE;
 
   private final PriorityQueue<Event> events = new PriorityQueue<>();
   private long nowMs;

@@ -259,6 +259,7 @@ class FetchSessionCacheTest {
     assertEquals(ErrorCode.NONE, open(large, 3, List.of()).error());
     assertNotEquals(0, fullFetch(1).sessionId(), "any new session evicts an idle session");
     assertEquals(ErrorCode.FETCH_SESSION_ID_NOT_FOUND, open(newSessionId, 1, List.of()).error());
+    assertEquals(2, sessions.evictions());
   }
 
   @Test

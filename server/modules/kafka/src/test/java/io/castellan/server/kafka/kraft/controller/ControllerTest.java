@@ -101,6 +101,7 @@ class ControllerTest {
     controller.start(2, true);
     assertState(controller, 2, List.of(2), List.of());
     assertFalse(controller.partition("t").details().recovering());
+    assertEquals(1, controller.replication.eligibleElections());
   }
 
   @Test
@@ -312,6 +313,7 @@ class ControllerTest {
             done -> controller.writer.write(List.of(Registrations.fencing(77, 1, true)), done)));
     assertEquals(
         ErrorCode.NONE, controller.configure("users/u", Map.of("producer_byte_rate", "1")));
+    assertEquals(2, controller.writer.errors());
   }
 
   @Test

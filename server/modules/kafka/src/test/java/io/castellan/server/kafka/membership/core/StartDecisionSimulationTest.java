@@ -159,13 +159,14 @@ class StartDecisionSimulationTest {
     Map<TopicPartition, Replica> replicas = new HashMap<>();
     AssignedReplica state =
         new AssignedReplica(
-            metadata.topicId, replicaCount, false, true, replicaCount == 1, hasPeer);
+            metadata.topicId, replicaCount, false, true, replicaCount == 1, List.of());
     for (int i = 0; i < metadata.lengths.size(); i++) {
       String disk = DISKS.get(i % 2);
       boolean exists = disks.containsKey(disk) && i < disks.get(disk).lengths.size();
       replicas.put(
           partition(i),
-          new Replica(state, kraft ? disk : StartDecision.UNASSIGNED, exists ? disk : null));
+          new Replica(
+              state, kraft ? disk : StartDecision.UNASSIGNED, exists ? disk : null, hasPeer));
     }
 
     boolean withinRun = kraft || random.nextBoolean();

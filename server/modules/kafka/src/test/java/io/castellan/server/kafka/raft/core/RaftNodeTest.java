@@ -15,6 +15,7 @@ import io.castellan.server.fault.Fault;
 import io.castellan.server.kafka.raft.core.SimulatedQuorum.Member;
 import io.castellan.server.logging.LoggerCapture;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -84,12 +85,35 @@ class RaftNodeTest {
 
   /** So it is with Apache Kafka's followers, which notice nothing until their fetch timeout. */
   @Test
-  void aDeadLeaderIsReplacedAlthoughTheOtherVoterStillBelievesInIt() {
+  void aDeadLeaderIsReplacedOnceTheOtherVoterNoLongerBelievesInIt() {
     Member leader = form();
     int epoch = leader.running().epoch();
     quorum.cut.add(List.of(leader.id, follower(leader, 0).id));
     leader.kill();
+    quorum.sim.runFor(FETCH_TIMEOUT_MS - 600);
+    assertEquals(epoch, follower(leader, 1).running().epoch());
+    quorum.awaitLeader(epoch, 700);
+  }
+
+  @Test
+  void aDeadLeaderIsReplacedAtOnceWithTheVoteOfAVoterWithoutPreVotes() {
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    follower(leader, 0).lacksPreVote = true;
+    quorum.cut.add(List.of(leader.id, follower(leader, 0).id));
+    leader.kill();
     assertEquals(follower(leader, 1), quorum.awaitLeader(epoch, 150));
+  }
+
+  @Test
+  void withoutEarlyFailoverADeadLeaderIsReplacedAfterTheFetchTimeout() {
+    quorum.earlyFailover = false;
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    leader.kill();
+    quorum.sim.runFor(FETCH_TIMEOUT_MS - 600);
+    assertEquals(epoch, follower(leader, 0).running().epoch());
+    quorum.awaitLeader(epoch, 1000);
   }
 
   @Test
@@ -166,13 +190,13 @@ class RaftNodeTest {
   }
 
   @Test
-  void aFirewallThatRejectsOneFollowerCausesAtMostOneNewLeader() {
+  void aFirewallThatRejectsOneFollowerCausesNoElection() {
     Member leader = form();
     int elections = quorum.invariants.elections();
     Member shutOut = follower(leader, 0);
     quorum.rejected.add(List.of(shutOut.id, leader.id));
     quorum.sim.runFor(60_000);
-    assertTrue(quorum.invariants.elections() <= elections + 1);
+    assertEquals(elections, quorum.invariants.elections());
     quorum.awaitLeader(0, 0);
   }
 
@@ -446,6 +470,10 @@ class RaftNodeTest {
     others.forEach(other -> quorum.rejected.add(List.of(other.id, candidate.id)));
     quorum.rejected.add(List.of(leader.id, candidate.id));
     quorum.delaysMs.put(List.of(candidate.id, late.id), 900);
+    // Only a resignation makes it stand without a pre-vote.
+    quorum.ask(
+        candidate,
+        new RaftRequest.EndEpoch(leader.running().leader(), Map.of(), List.of(candidate.key)));
     quorum.sim.runUntil("the first vote", 2000, () -> forgetful.disk.election.epoch() > epoch);
     assertEquals(candidate.key, forgetful.disk.election.voted());
 

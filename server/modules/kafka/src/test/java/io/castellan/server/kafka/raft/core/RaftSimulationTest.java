@@ -1,13 +1,16 @@
 package io.castellan.server.kafka.raft.core;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.kafka.controller.core.LinkFault;
 import io.castellan.server.kafka.raft.core.SimulatedQuorum.Member;
 import io.castellan.server.simulation.DiscreteEventSimulation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -46,6 +49,45 @@ class RaftSimulationTest {
     }
     assertTrue(
         elections > 3 * SEEDS && truncations > 0 && installs > 0, "the faults were too mild");
+  }
+
+  /** The links of one voter drop, reject or work in one direction, and stay that way. */
+  @ParameterizedTest
+  @CsvSource({"0, 1", "1, 0", "1, 2"})
+  void aConnectedMajorityCommitsAgainAndKeepsALeaderThatItReaches(int victim, int other) {
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      for (LinkFault relative : LinkFault.all(victim, other).toList()) {
+        int voters = seed % 2 == 0 ? 5 : 3;
+        SimulatedQuorum quorum = new SimulatedQuorum(seed, voters, voters, false);
+        quorum.startAll();
+        quorum.sim.runFor(quorum.sim.between(2000, 3000));
+        int first = quorum.awaitLeader(0, 0).id;
+        int elections = quorum.invariants.elections();
+        LinkFault fault =
+            new LinkFault(
+                relative.shape(),
+                relative.rejects(),
+                (first + victim - 1) % voters + 1,
+                (first + other - 1) % voters + 1);
+        quorum.links = fault;
+        quorum.sim.runFor(3 * SimulatedQuorum.FETCH_TIMEOUT_MS);
+
+        long fetching =
+            quorum.members.keySet().stream().filter(id -> fault.allows(id, first)).count();
+        for (int round = 0; round < 5; round++) {
+          Member leader = quorum.awaitLeader(0, 0);
+          quorum.append(leader);
+          long end = leader.running().log.end().offset();
+          quorum.sim.runUntil(
+              "a commit under " + fault, 100, () -> leader.running().committedOffset() >= end);
+          quorum.sim.runFor(SimulatedQuorum.FETCH_TIMEOUT_MS);
+        }
+        assertEquals(
+            2 * fetching > voters,
+            quorum.invariants.elections() == elections,
+            "seed " + seed + ", " + fault);
+      }
+    }
   }
 
   /** Checks the simulation itself, and that {@link RejoinGuard} is needed. */
@@ -102,7 +144,7 @@ class RaftSimulationTest {
       }
       sim.runUntil("the replaced disk is in place", 10_000, () -> replacing == 0);
       quorum.faultRate = 0;
-      quorum.cut.clear();
+      heal();
       quorum.members.values().forEach(member -> member.crashAtNextFsync = false);
       quorum.startAll();
       sim.runFor(10_000);
@@ -151,7 +193,7 @@ class RaftSimulationTest {
     private void injectFault() {
       Member leader = quorum.leader();
       Member member = leader != null && sim.chance(0.4) ? leader : anyMember();
-      switch (sim.random().nextInt(13)) {
+      switch (sim.random().nextInt(14)) {
         case 0 -> member.kill();
         case 1 -> member.crashAtNextFsync = true;
         case 2 -> quorum.isolate(member.id);
@@ -160,10 +202,16 @@ class RaftSimulationTest {
         case 5 -> member.run(node -> takeSnapshot(node, member.disk));
         case 6 -> loseData(member);
         case 7 -> member.diskFullUntilMs = sim.nowMs() + sim.between(1, 3000);
-        case 8, 9 -> quorum.cut.clear();
+        case 8, 9 -> heal();
+        case 10 -> quorum.rejected.add(List.of(anyMember().id, member.id));
         default ->
             quorum.members.values().stream().filter(m -> m.id != replacing).forEach(Member::start);
       }
+    }
+
+    private void heal() {
+      quorum.cut.clear();
+      quorum.rejected.clear();
     }
 
     private void takeSnapshot(RaftNode node, MemoryStorage disk) {

@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.kafka.controller.core.EarlyFailover.Outcome;
+import io.castellan.server.kafka.controller.core.LinkFault;
 import io.castellan.server.kafka.raft.core.RaftResponse.Flag;
 import io.castellan.server.simulation.DiscreteEventSimulation;
 import java.nio.ByteBuffer;
@@ -202,6 +204,9 @@ final class SimulatedQuorum {
   /** The directed links on which a firewall refuses connections. */
   final Set<List<Integer>> rejected = new HashSet<>();
 
+  /** A lasting fault of one node's connections. */
+  LinkFault links = LinkFault.NONE;
+
   /** The directed links that are slow, with their delays. */
   final Map<List<Integer>, Integer> delaysMs = new HashMap<>();
 
@@ -209,6 +214,7 @@ final class SimulatedQuorum {
   double faultRate;
 
   boolean autoJoin;
+  boolean earlyFailover = true;
 
   private final Map<OffsetAndEpoch, QuorumMembership> snapshotContents = new HashMap<>();
   private final Map<Integer, HostPort> staticVoters = new TreeMap<>();
@@ -253,6 +259,7 @@ final class SimulatedQuorum {
             ? members.keySet().stream().map(SimulatedQuorum::address).toList()
             : List.of(),
         autoJoin,
+        earlyFailover,
         1000,
         1000,
         FETCH_TIMEOUT_MS,
@@ -346,7 +353,11 @@ final class SimulatedQuorum {
   }
 
   private void receive(int fromId, Member to, RaftRequest request, Consumer<RaftResponse> reply) {
-    if (to.node == null || rejected.contains(List.of(fromId, to.id))) {
+    Outcome outcome = links.connect(fromId, to.id, to.node != null);
+    if (outcome == Outcome.UNKNOWN) {
+      return;
+    }
+    if (outcome == Outcome.REFUSED || rejected.contains(List.of(fromId, to.id))) {
       reply.accept(RaftResponse.of(ErrorCode.NETWORK_EXCEPTION, Flag.CONNECTION_REFUSED));
     } else if (request instanceof RaftRequest.Versions) {
       reply.accept(RaftResponse.of(ErrorCode.NONE, new RaftResponse.Versions(0, 1)));

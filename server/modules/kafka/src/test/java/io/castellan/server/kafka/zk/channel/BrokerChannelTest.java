@@ -4,12 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects;
 import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
+import io.castellan.server.kafka.controller.core.EarlyFailover;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
+import io.castellan.server.kafka.interbroker.BrokerLivenessProbeTest;
 import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
+import io.castellan.server.kafka.interbroker.PeerNetwork;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
@@ -32,8 +37,6 @@ import org.junit.jupiter.api.Test;
  * address.
  */
 class BrokerChannelTest {
-  private static final BrokerImage BROKER = new BrokerImage(2, 1, List.of(), null);
-
   private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
   private final class RecordingListener implements ControllerChannelManager.ResponseListener {
@@ -60,7 +63,20 @@ class BrokerChannelTest {
     try (NettyTransport transport = NettyTransport.open("peer-test", 1);
         ServerSocket newEndpoint =
             new ServerSocket(FreePorts.free(), 5, InetAddress.getLoopbackAddress())) {
-      BrokerClient unreachable = newClient(transport, FreePorts.free());
+      int closedPort = FreePorts.free();
+      BrokerImage broker =
+          new BrokerImage(
+              2,
+              1,
+              List.of(new BrokerEndpoint("PLAINTEXT", "PLAINTEXT", "127.0.0.1", closedPort)),
+              null);
+      RecordingListener listener = new RecordingListener();
+      EarlyFailover failover =
+          new PeerNetwork(
+                  BrokerConfig.of(Map.of("zookeeper.connect", "unused:2181")), transport, lane)
+              .newFailover(dead -> listener.onLivenessChanged(dead.id(), true));
+      lane.execute(() -> failover.setPeers(List.of(broker)));
+      BrokerClient unreachable = newClient(transport, closedPort);
       BrokerClient moved = newClient(transport, newEndpoint.getLocalPort());
       ControllerRequestBuilder requestBuilder =
           new ControllerRequestBuilder(
@@ -70,17 +86,19 @@ class BrokerChannelTest {
           () ->
               created.complete(
                   new BrokerChannel(
-                      BROKER,
+                      broker,
                       new ControllerToBrokerQueue(),
                       unreachable,
                       requestBuilder,
                       Map::of,
-                      new RecordingListener(),
+                      listener,
+                      failover,
                       lane,
                       0)));
       BrokerChannel channel = created.get(60, TimeUnit.SECONDS);
       assertEquals("2 gone", events.poll(60, TimeUnit.SECONDS));
-      lane.execute(() -> channel.onEndpointChanged(BROKER, moved));
+      lane.execute(() -> channel.onEndpointChanged(broker, moved));
+      BrokerLivenessProbeTest.respondToApiVersions(newEndpoint.accept());
       assertEquals("2 back", events.poll(60, TimeUnit.SECONDS));
       lane.execute(channel::close);
       lane.close();

@@ -2,23 +2,28 @@ package io.castellan.server.kafka.zk.controller;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.interbroker.BrokerLivenessProbeTest;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import io.castellan.zk.protocol.KeeperError;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -139,6 +144,56 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
       }
       assertEquals("1", read("/controller_epoch"));
     }
+  }
+
+  /** Such a broker is running, and only another controller can bring it back into its ISRs. */
+  @Test
+  @Tag("slow")
+  void controllerHandsOverIfABrokerThatItFailedOverKeepsItsSession() throws Exception {
+    ZkBrokerLifecycle broker =
+        controllerOfABrokerThatRefuses("zookeeper.session.timeout.ms", "3000");
+    awaitImage(broker, current -> leads(current, "t", 0));
+    try (LoggerCapture log = new LoggerCapture(ControllerElector.class)) {
+      // No other broker runs for controller, so this one is elected again.
+      Await.strictly("controller epoch 2", () -> read("/controller_epoch").equals("2"));
+      assertTrue(log.lines().toString().contains("cannot reach a running broker"));
+    }
+  }
+
+  @Test
+  void withoutEarlyFailoverABrokerThatRefusesLeadsUntilItsSessionEnds() throws Exception {
+    ZkBrokerLifecycle broker =
+        controllerOfABrokerThatRefuses("castellan.early.failover.enable", "false");
+    CompletableFuture<Boolean> movedEarly = new CompletableFuture<>();
+    // Several times as long as an early failover takes.
+    lane.execute(
+        () ->
+            lane.schedule(
+                1000, () -> movedEarly.complete(leads(broker.metadataCache().image(), "t", 0))));
+    assertFalse(movedEarly.get(60, TimeUnit.SECONDS));
+    delete("/brokers/ids/9");
+    awaitImage(broker, current -> leads(current, "t", 0));
+  }
+
+  /** Returns a controller that follows broker 9, whose port has just been closed. */
+  private ZkBrokerLifecycle controllerOfABrokerThatRefuses(String key, String value)
+      throws Exception {
+    Map<String, String> keys = properties("");
+    keys.put(key, value);
+    ZkBrokerLifecycle broker = newBroker(BrokerMembershipConfig.of(BrokerConfig.of(keys)), null);
+    broker.resolveIdentity(OptionalInt.empty()).get(10, TimeUnit.SECONDS);
+    broker.join(stateChangeApplier, () -> ENDPOINTS, () -> false).get(10, TimeUnit.SECONDS);
+    try (ServerSocket listener =
+        new ServerSocket(FreePorts.free(), 5, InetAddress.getLoopbackAddress())) {
+      put("/brokers/ids/9", registration(listener));
+      try (Socket connection = listener.accept()) {
+        BrokerLivenessProbeTest.respondToApiVersions(connection);
+        assertEquals(
+            ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(9, 3)))));
+        awaitImage(broker, current -> isr(current, "t", 0).equals(List.of(9, 3)));
+      }
+    }
+    return broker;
   }
 
   private static String registration(ServerSocket listener) {

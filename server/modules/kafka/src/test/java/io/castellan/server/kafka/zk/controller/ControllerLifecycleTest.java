@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.interbroker.PeerNetwork;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
@@ -64,7 +65,9 @@ final class ControllerLifecycleTest extends BrokerMembershipTestBase {
             BROKER, stateChangeApplier, () -> ClusterImage.empty("c"), delta -> {}, lane),
         new PartitionReplicationStats(),
         new InterBrokerClientFactory(transport, Codecs.interpreted()),
+        new PeerNetwork(settings.config(), transport, lane),
         lane,
-        () -> events.add("resigns"));
+        () -> events.add("resigns"),
+        () -> events.add("hands over"));
   }
 }

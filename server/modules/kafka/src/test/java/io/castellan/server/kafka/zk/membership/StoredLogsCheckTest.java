@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.membership;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -20,7 +21,10 @@ import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.storage.StateFile;
 import io.castellan.server.storage.TextChecksum;
 import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import io.castellan.zk.protocol.KeeperError;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -31,6 +35,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Compares a broker's log directories with ZooKeeper. */
@@ -139,6 +144,37 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
       LogDirectoryReport.of(dir).losses().get(0).accept().run();
       run(broker, "d");
       assertEquals(List.of(), LogDirectoryReport.of(dir).losses());
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void aPeerThatIsRegisteredButDoesNotRespondCannotReplaceTheLaterRecords() throws Exception {
+    ZkBrokerLifecycle broker = joinedBroker("");
+    // A peer that has crashed, and waits in its own start guard.
+    try (var peer = new ServerSocket(FreePorts.free(), 50, InetAddress.getLoopbackAddress())) {
+      put(
+          "/brokers/ids/9",
+          """
+          {"version":4,"endpoints":["PLAINTEXT://127.0.0.1:%d"],
+          "listener_security_protocol_map":{"PLAINTEXT":"PLAINTEXT"}}"""
+              .formatted(peer.getLocalPort()));
+      awaitImage(broker, image -> image.broker(9) != null);
+      createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(BROKER, 9))));
+      awaitImage(broker, image -> leads(image, "t", 0));
+      run(broker, "a");
+      byte[] backup = Files.readAllBytes(dir.resolve(StateFile.NAME));
+      run(broker, "b");
+      Files.write(dir.resolve(StateFile.NAME), backup);
+      Files.writeString(dir.resolve(SEGMENT), "a");
+
+      var replica =
+          broker.store().topics().assignedTo(BROKER).get().get(new TopicPartition("t", 0));
+      assertEquals(1, requireNonNull(replica).registeredPeers().size());
+      try (var lines = new BrokerLoggingCapture()) {
+        assertRefused(broker, Fault.LOGS_OLDER);
+        lines.assertOne("waits for the other in-sync replicas", "partitions=1");
+      }
     }
   }
 
