@@ -209,7 +209,7 @@
       <id>ci</id>
       <properties>
         <!-- Tests with real timers take turns, and the other JVMs must keep the cores busy meanwhile. -->
-        <forkCount>4</forkCount>
+        <forkCount>5</forkCount>
       </properties>
     </profile>
     <!-- Repeats the TLS tests with the JDK as the only TLS provider, and the Kafka tests in KRaft mode. -->

@@ -27,11 +27,6 @@
     <module>console</module>
   </modules>
 
-  <properties>
-    <!-- This overrides the ci profile's count, because two of these modules are tested at a time. -->
-    <forkCount>2</forkCount>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.castellan</groupId>

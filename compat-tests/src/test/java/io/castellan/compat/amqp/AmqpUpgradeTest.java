@@ -154,6 +154,7 @@ class AmqpUpgradeTest {
   @ParameterizedTest(name = "besideKafka={0}")
   @ValueSource(booleans = {false, true})
   void definitionsAndMessagesSurviveUpgradeAndRollback(boolean besideKafka) throws Exception {
+    CompatibilityMatrix.sample(besideKafka);
     startRelease(1, besideKafka);
     Site site = sites.get(0);
     int round = 0;
@@ -184,6 +185,7 @@ class AmqpUpgradeTest {
             AmqpContents.write(writer.node, prefix + "-" + writer.id);
           }
           sites.forEach(each -> each.await("health/checks/node-is-quorum-critical"));
+          load.burst();
           site.process().stop();
           load.awaitProgress(load.mark());
           site.launch(released);

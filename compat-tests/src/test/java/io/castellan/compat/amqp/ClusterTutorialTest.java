@@ -41,6 +41,7 @@ class ClusterTutorialTest {
         load.awaitProgress(0);
         for (Host host : sample) {
           awaitReplicas(hosts);
+          load.burst();
           host.process().stop();
           assertEquals(0, host.process().awaitExit());
           restart(host, load, "SIGTERM", System.nanoTime());
@@ -49,6 +50,7 @@ class ClusterTutorialTest {
 
         for (Host host : hosts) {
           awaitReplicas(hosts);
+          load.burst();
           host.process().kill();
           restart(host, load, "kill -9", System.nanoTime());
           load.check();
@@ -56,6 +58,7 @@ class ClusterTutorialTest {
 
         for (Host host : sample) {
           awaitReplicas(hosts);
+          load.burst();
           host.setPartitioned(true);
           report(load, "a partition of " + host.node, System.nanoTime());
           host.setPartitioned(false);
@@ -63,6 +66,7 @@ class ClusterTutorialTest {
         }
 
         awaitReplicas(hosts);
+        load.burst();
         hosts.parallelStream().forEach(host -> host.process().kill());
         hosts.forEach(Host::checkLog);
         cluster.startAll();

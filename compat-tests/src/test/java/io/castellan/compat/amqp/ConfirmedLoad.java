@@ -9,6 +9,7 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -30,13 +31,19 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * Clients that publish numbered messages with confirms, consume them with acks, and reconnect. No
  * message is published twice, so each has at most one delivery that is not a redelivery.
+ *
+ * <p>Outside a {@link #burst}, they leave the CPU to the nodes, except in the full matrix.
  */
 final class ConfirmedLoad implements AutoCloseable {
   /** Half classic and half quorum, and enough for every node to own some of each. */
   private static final int QUEUES = 12;
 
   private static final int MAX_UNCONFIRMED = 2000;
-  private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long RECONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long FAST_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long SLOW_ROUND_NANOS =
+      TimeUnit.MILLISECONDS.toNanos(CompatibilityMatrix.isFull() ? 100 : 500);
 
   private final AtomicLong lastId = new AtomicLong();
   private final Set<Long> confirmed = ConcurrentHashMap.newKeySet();
@@ -51,6 +58,7 @@ final class ConfirmedLoad implements AutoCloseable {
   private final AtomicLongArray newestConfirmed = new AtomicLongArray(QUEUES);
   private final AtomicLongArray newestDelivered = new AtomicLongArray(QUEUES);
   private final List<Thread> clients = new ArrayList<>();
+  private volatile long burstEndNanos = System.nanoTime();
   private volatile boolean closed;
 
   /** Starts one client for each port. */
@@ -65,6 +73,15 @@ final class ConfirmedLoad implements AutoCloseable {
   /** Returns a mark that is below the numbers of all messages published from now on. */
   long mark() {
     return lastId.get();
+  }
+
+  /** Speeds up until a second after it returns, so that the next fault hits messages in flight. */
+  void burst() {
+    burstEndNanos = System.nanoTime() + ProcessCluster.PATIENCE.toNanos();
+    long mark = mark();
+    clients.forEach(LockSupport::unpark);
+    awaitProgress(mark);
+    burstEndNanos = System.nanoTime() + BURST_NANOS;
   }
 
   /** Waits until every queue has confirmed and delivered a message published after the mark. */
@@ -127,7 +144,7 @@ final class ConfirmedLoad implements AutoCloseable {
           connection.abort(100);
         }
       } catch (IOException | TimeoutException | ShutdownSignalException lost) {
-        LockSupport.parkNanos(ROUND_NANOS);
+        LockSupport.parkNanos(RECONNECT_NANOS);
       }
     }
   }
@@ -165,7 +182,8 @@ final class ConfirmedLoad implements AutoCloseable {
         publisher.basicPublish("", name(queue), MessageProperties.PERSISTENT_BASIC, body);
       }
       acknowledge(consumer, inbox);
-      LockSupport.parkNanos(ROUND_NANOS);
+      LockSupport.parkNanos(
+          System.nanoTime() - burstEndNanos < 0 ? FAST_ROUND_NANOS : SLOW_ROUND_NANOS);
     }
   }
 

@@ -52,7 +52,7 @@ class ReleaseArchiveTest {
   @Test
   void noticesAndBillOfMaterialsListExactlyTheShippedLibraries() throws Exception {
     Set<String> shipped = new TreeSet<>();
-    for (String lib : List.of("lib", "lib/resolver")) {
+    for (String lib : List.of("lib", "lib/resolver", "lib/agents")) {
       for (Path jar : UnpackedReleaseArchive.list(home.resolve(lib), "*.jar")) {
         shipped.add(
             String.valueOf(jar.getFileName()).replaceAll("(-(linux|osx)-\\w+)?\\.jar$", ""));

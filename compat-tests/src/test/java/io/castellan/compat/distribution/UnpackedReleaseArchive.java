@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanLauncher;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.TestServer;
 import io.castellan.testing.Await;
@@ -35,8 +36,9 @@ final class UnpackedReleaseArchive implements AutoCloseable {
           "JAVA_HOME",
           System.getProperty("java.home"),
           "KAFKA_JVM_PERFORMANCE_OPTS",
-          "-XX:TieredStopAtLevel=1");
+          String.join(" ", JavaCommandBuilder.QUICK_START));
 
+  private final Path archive;
   private final Path scratch;
   private final Path home;
 
@@ -48,13 +50,17 @@ final class UnpackedReleaseArchive implements AutoCloseable {
     Path target = CastellanLauncher.home().resolve("server/target");
     List<Path> archives = list(target, "castellan-*.tar.gz");
     ThirdParty.require(!archives.isEmpty(), "there is no release archive; mvn verify builds it");
-    Path archive =
+    archive =
         archives.stream().max(Comparator.comparing(file -> file.toFile().lastModified())).get();
     scratch = directory.toRealPath();
     Path parent = Files.createDirectory(scratch.resolve("unpacked here"));
     execute(parent, "", List.of("tar", "xzf", archive.toString()));
     home = parent.resolve(String.valueOf(archive.getFileName()).replace(".tar.gz", ""));
     assertEquals(List.of(home), list(parent, "*"), "the archive has one top directory");
+  }
+
+  Path file() {
+    return archive;
   }
 
   Path home() {

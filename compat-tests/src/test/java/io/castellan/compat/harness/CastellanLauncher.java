@@ -157,13 +157,19 @@ public final class CastellanLauncher {
    */
   public static TestServer combinedUnder(
       List<String> wrapper, Path directory, int kafkaPort, List<String> lines) {
+    List<String> options = writeConfigs(directory, FreePorts.free(), kafkaPort, lines);
+    return runUnder(wrapper, directory, ReadinessProbe.kafka(kafkaPort), options);
+  }
+
+  /** Starts {@code castellan run} in a directory, through a command as {@link #combinedUnder}. */
+  public static TestServer runUnder(
+      List<String> wrapper, Path directory, ReadinessProbe ready, List<String> options) {
     List<String> arguments = new ArrayList<>(List.of("run"));
-    arguments.addAll(writeConfigs(directory, FreePorts.free(), kafkaPort, lines));
+    arguments.addAll(options);
     List<String> command = new ArrayList<>(wrapper);
     command.addAll(
         JavaCommandBuilder.command(
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, classPath(), MAIN_CLASS, arguments));
-    ReadinessProbe ready = ReadinessProbe.kafka(kafkaPort);
     return TestServer.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
         .withLogErrorCheck(ServerLogErrorScanner.of());
   }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -22,7 +23,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /**
  * Gives class data archives to the programs that the tests start often. A program's first runs list
  * the classes that they load, which works even if they are killed. Its archive is dumped between
- * two tests, where the delay disturbs no timing.
+ * two tests, where the delay disturbs no timing. Until then, it borrows the archive of another
+ * program with the same class path.
  *
  * <p>The archive of a release, whose jars outlast the checkout, is kept in {@code
  * ~/.cache/castellan-class-archives} for later runs.
@@ -40,6 +42,9 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
 
   /** The programs that are listing their classes, by the directory of their lists. */
   private static final Map<Path, Program> LISTING = new ConcurrentHashMap<>();
+
+  /** For each class path, the archive that one of its programs has used last. */
+  private static final Map<String, Path> LAST_USED = new ConcurrentHashMap<>();
 
   private static volatile boolean enabled;
 
@@ -60,9 +65,13 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
     if (!enabled || !jars.stream().allMatch(File::isFile)) {
       return List.of();
     }
+    String versions =
+        jars.stream()
+            .map(jar -> List.of(jar, jar.length(), jar.lastModified()).toString())
+            .collect(Collectors.joining());
     StringBuilder key =
-        new StringBuilder(System.getProperty("java.home") + Runtime.version() + mainClass);
-    jars.forEach(jar -> key.append(List.of(jar, jar.length(), jar.lastModified())));
+        new StringBuilder(
+            System.getProperty("java.home") + Runtime.version() + mainClass + versions);
     // These options decide which servers Castellan loads.
     key.append(arguments.contains("--zoo-cfg")).append(arguments.contains("--server-properties"));
     Path directory =
@@ -75,10 +84,15 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
                 ".cache/castellan-class-archives/" + directory.getFileName() + ".jsa")
             : directory.resolve("classes.jsa");
     if (Files.exists(archive)) {
+      LAST_USED.put(versions, archive);
       return List.of("-XX:SharedArchiveFile=" + archive);
     }
     LISTING.put(directory, new Program(classPath, archive));
-    return List.of("-XX:DumpLoadedClassList=" + directory.resolve(UUID.randomUUID() + ".list"));
+    String listing = "-XX:DumpLoadedClassList=" + directory.resolve(UUID.randomUUID() + ".list");
+    Path borrowed = LAST_USED.get(versions);
+    return borrowed == null
+        ? List.of(listing)
+        : List.of(listing, "-XX:SharedArchiveFile=" + borrowed);
   }
 
   private static boolean outlastsCheckout(Path jar) {

@@ -2,6 +2,7 @@ package io.castellan.compat.harness;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.charset.StandardCharsets;
@@ -16,11 +17,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A JVM ignores an unusable archive, which would only make the other tests slow. */
 class ClassArchivesTest {
+  private static final String MAIN = EmptyProgram.class.getName();
+
   @Test
   void aProgramThatStartsOftenGetsAnArchiveUntilItsJarChanges(@TempDir Path directory)
       throws Exception {
     Path jar = directory.resolve("program.jar");
-    String file = EmptyProgram.class.getName().replace('.', '/') + ".class";
+    String file = MAIN.replace('.', '/') + ".class";
     assertEquals(
         0,
         ToolProvider.findFirst("jar")
@@ -41,18 +44,29 @@ class ClassArchivesTest {
       ClassArchives.dumpDueArchives();
       assertTrue(runsFromArchive(jar));
     }
+
+    // Another program borrows that archive, and still lists its classes for one of its own.
+    for (int start = 0; start < ClassArchives.STARTS_BEFORE_DUMP; start++) {
+      assertTrue(runsFromArchive(jar, "--zoo-cfg"));
+    }
+    ClassArchives.dumpDueArchives();
+    assertNotEquals(
+        ClassArchives.flags(jar.toString(), MAIN, List.of()),
+        ClassArchives.flags(jar.toString(), MAIN, List.of("--zoo-cfg")));
+    assertEquals(1, ClassArchives.flags(jar.toString(), MAIN, List.of("--zoo-cfg")).size());
+    assertTrue(runsFromArchive(jar, "--zoo-cfg"));
   }
 
-  private static boolean runsFromArchive(Path jar) throws Exception {
+  private static boolean runsFromArchive(Path jar, String... arguments) throws Exception {
     List<String> flags = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     flags.add("-Xlog:class+load");
-    String main = EmptyProgram.class.getName();
     Process process =
-        new ProcessBuilder(JavaCommandBuilder.command(flags, jar.toString(), main, List.of()))
+        new ProcessBuilder(
+                JavaCommandBuilder.command(flags, jar.toString(), MAIN, List.of(arguments)))
             .start();
     String log = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertEquals(0, process.waitFor(), log);
-    return log.contains(main + " source: shared objects file");
+    return log.contains(MAIN + " source: shared objects file");
   }
 
   static final class EmptyProgram {

@@ -6,6 +6,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -119,7 +120,7 @@ final class InProcessCliToolInvocation {
 
   void captureOutput(boolean error, byte[] bytes, int offset, int length) {
     if (!finished) {
-      boolean event = Thread.currentThread().getName().endsWith("-EventThread");
+      boolean event = isEventThread(Thread.currentThread());
       ByteArrayOutputStream stream = event ? events : error && !request.echo() ? err : out;
       stream.write(bytes, offset, length);
     }
@@ -127,6 +128,32 @@ final class InProcessCliToolInvocation {
 
   private void captureOutput(boolean error, byte[] bytes) {
     captureOutput(error, bytes, 0, bytes.length);
+  }
+
+  private static boolean isEventThread(Thread thread) {
+    return thread.getName().endsWith("-EventThread");
+  }
+
+  /** ZooKeeper's client prints its events in a thread of their own, which "quit" would outrun. */
+  private void awaitEvents() {
+    for (Thread thread : toolThreads()) {
+      while (isEventThread(thread)
+          && thread.isAlive()
+          && !finished
+          && !(queueOf(thread).isEmpty() && thread.getState() == Thread.State.WAITING)) {
+        LockSupport.parkNanos(POLL_NANOS);
+      }
+    }
+  }
+
+  private static Collection<?> queueOf(Thread eventThread) {
+    try {
+      var field = eventThread.getClass().getDeclaredField("waitingEvents");
+      field.setAccessible(true);
+      return (Collection<?>) field.get(eventThread);
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("Cannot access the events of " + eventThread, e);
+    }
   }
 
   private boolean awaitEnd() {
@@ -238,6 +265,7 @@ final class InProcessCliToolInvocation {
     @Override
     public int read(byte[] bytes, int offset, int length) {
       if (position == line.length) {
+        awaitEvents();
         if (!lines.hasNext()) {
           return -1;
         }

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /** Builds command lines for Java processes, using the JDK that runs the tests. */
 public final class JavaCommandBuilder {
   /** Options that make any JVM cheaper to start. */
-  static final List<String> QUICK_START = quickStart();
+  public static final List<String> QUICK_START = quickStart();
 
   /**
    * JVM options for short-lived or lightly loaded processes, chosen for fast startup and low

@@ -73,6 +73,10 @@ public enum ReleasedCastellanBuild {
   /** Releases up to 0.4 log this if a host name lookup outlasts their shutdown. */
   private static final String LATE_LOOKUP_ERROR = "Failed to submit a listener notification task";
 
+  /** Earlier releases log this if a response arrives on an AMQP link that is being closed. */
+  private static final String LATE_RESPONSE_ERROR =
+      "(?s)RemoteLink - .*a response without a request";
+
   private final String version;
   private final String commit;
 
@@ -121,7 +125,8 @@ public enum ReleasedCastellanBuild {
 
   /** Starts this released version with the given options of {@code castellan run}. */
   public TestServer start(Path directory, ReadinessProbe ready, List<String> options) {
-    return start(classPath(), directory, ready, options);
+    List<String> arguments = Stream.concat(Stream.of("run"), options.stream()).toList();
+    return launch(classPath(), directory, Map.of(), ready, arguments);
   }
 
   /** Starts {@code castellan run} or {@code rabbitmq-server} on some version's classes. */
@@ -137,7 +142,7 @@ public enum ReleasedCastellanBuild {
         .withLogErrorCheck(
             classes.equals(currentClasses())
                 ? ServerLogErrorScanner.of()
-                : ServerLogErrorScanner.of(LATE_LOOKUP_ERROR));
+                : ServerLogErrorScanner.of(LATE_LOOKUP_ERROR, LATE_RESPONSE_ERROR));
   }
 
   /** Starts one of this release's tools, such as {@code backup}, and does not wait for it. */
@@ -168,18 +173,6 @@ public enum ReleasedCastellanBuild {
       urls.add(entry.toUri().toURL());
     }
     return new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
-  }
-
-  /** Starts the version under test in the same way. */
-  public static TestServer startCurrent(
-      Path directory, ReadinessProbe ready, List<String> options) {
-    return start(currentClasses(), directory, ready, options);
-  }
-
-  private static TestServer start(
-      List<Path> classes, Path directory, ReadinessProbe ready, List<String> options) {
-    List<String> arguments = Stream.concat(Stream.of("run"), options.stream()).toList();
-    return launch(classes, directory, Map.of(), ready, arguments);
   }
 
   /** Returns the third-party jars that the server and the test kit are compiled against. */

@@ -49,6 +49,11 @@ public record SelfSignedKeyStore(Path keys) {
         List.of(
             Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
             "-J-XX:TieredStopAtLevel=1",
+            "-J-XX:+UseSerialGC",
+            // Every load of the store repeats these rounds of key derivation, by default 10,000.
+            "-J-Dkeystore.pkcs12.keyPbeIterationCount=1",
+            "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
+            "-J-Dkeystore.pkcs12.macIterationCount=1",
             "-genkeypair",
             "-alias",
             ALIAS,

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration BURST = Duration.ofMillis(300);
-  private static final Duration PAUSE = Duration.ofMillis(CompatibilityMatrix.isFull() ? 0 : 200);
+  private static final Duration PAUSE = Duration.ofMillis(CompatibilityMatrix.isFull() ? 0 : 500);
 
   private final String bootstrap;
   private final String topic;
@@ -156,6 +156,12 @@ public final class AckedRecordDurabilityVerifier implements AutoCloseable {
         });
   }
 
+  /** Waits for another acknowledged record without a burst, or until a send fails. */
+  void awaitOne() {
+    long before = count();
+    Await.until("another record", () -> failure.get() != null || count() > before);
+  }
+
   /**
    * Stops producing and asserts that the topic contains every acknowledged record.
    *
@@ -226,6 +232,7 @@ public final class AckedRecordDurabilityVerifier implements AutoCloseable {
 
   private void stop() {
     stopping.set(true);
+    writers.forEach(LockSupport::unpark);
     for (Thread writer : writers) {
       try {
         writer.join();

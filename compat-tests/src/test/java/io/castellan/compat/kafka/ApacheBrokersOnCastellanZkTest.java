@@ -59,7 +59,10 @@ class ApacheBrokersOnCastellanZkTest {
       createAlterAndDeleteTopics(cluster, tools, znodes);
       verifyControllerFailover(cluster, apache, tools, znodes);
       verifyPausedControllerLosesSession(cluster, znodes);
-      verifyRollingRestart(cluster, apache, tools, znodes);
+      if (CompatibilityMatrix.isFull()) {
+        restartInTurn(cluster, apache, znodes);
+      }
+      verifyContents(tools);
       cluster.stop(1);
       cluster.stopAll();
     }
@@ -138,8 +141,7 @@ class ApacheBrokersOnCastellanZkTest {
     assertEquals(other, znodes.controller());
   }
 
-  private static void verifyRollingRestart(
-      KafkaCluster cluster, KafkaServer apache, ClusterTools tools, BrokerZnodes znodes) {
+  private static void restartInTurn(KafkaCluster cluster, KafkaServer apache, BrokerZnodes znodes) {
     for (int id : new int[] {0, 1}) {
       cluster.stop(id);
       znodes.awaitRegistered(1 - id);
@@ -147,6 +149,9 @@ class ApacheBrokersOnCastellanZkTest {
       znodes.awaitRegistered(0, 1);
       cluster.topics().awaitInSync("kept", 2, 5);
     }
+  }
+
+  private static void verifyContents(ClusterTools tools) {
     String consumed =
         tools.run(
             1,

@@ -8,7 +8,7 @@ import io.castellan.compat.harness.KafkaCluster.Roles;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
-import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FullMatrix;
 import io.castellan.testing.RealTimers;
 import java.nio.file.Path;
 import java.util.List;
@@ -24,9 +24,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 @RealTimers
 @RealProcesses("SIGKILL")
+@FullMatrix
 class BrokerFailoverTest {
-  private static final int KILLS =
-      Integer.getInteger("castellan.kills", CompatibilityMatrix.isFull() ? 100 : 4);
+  private static final int KILLS = Integer.getInteger("castellan.kills", 100);
   private static final int PARTITIONS = 3;
   private static final List<String> BROKER_CONFIG =
       List.of(
@@ -57,13 +57,9 @@ class BrokerFailoverTest {
     }
   }
 
-  /**
-   * Returns the cluster layouts to test. By default, the only layout is three Castellan brokers.
-   * With {@code castellan.matrix=full}, the layouts that include Apache Kafka brokers are tested
-   * too.
-   */
+  /** The layouts with Apache Kafka 3.4 need ZooKeeper mode. */
   static List<ClusterLayout> layouts() {
-    return CompatibilityMatrix.isFull() && MetadataMode.isZooKeeper()
+    return MetadataMode.isZooKeeper()
         ? List.of(ClusterLayout.values())
         : List.of(ClusterLayout.ALL_CASTELLAN);
   }

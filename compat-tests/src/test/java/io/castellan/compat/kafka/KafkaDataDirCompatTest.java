@@ -34,7 +34,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that ZooKeeper and broker data directories can move between Apache and Castellan in both
@@ -74,33 +75,33 @@ class KafkaDataDirCompatTest {
    * The brokers take turns, first after clean shutdowns and then after kills. Each must start
    * despite partial writes, and must have every acknowledged record.
    */
-  @Test
+  @ParameterizedTest(name = "apacheFirst={0}")
+  @ValueSource(booleans = {false, true})
   @RealTimers
-  void castellanAndApacheTakeOverEachOthersDataDirs(@TempDir Path directory) throws Exception {
-    String written = takeTurn(SingleBroker::apache, directory, "", Exit.STOP);
-    written = takeTurn(SingleBroker::castellan, directory, written, Exit.STOP);
-    written = takeTurn(SingleBroker::apache, directory, written, Exit.KILL);
-    written = takeTurn(SingleBroker::castellan, directory, written, Exit.KILL);
+  void castellanAndApacheTakeOverEachOthersDataDirs(boolean apacheFirst, @TempDir Path directory)
+      throws Exception {
+    CompatibilityMatrix.sample(!apacheFirst);
+    BiFunction<Path, List<String>, SingleBroker> first =
+        apacheFirst ? SingleBroker::apache : SingleBroker::castellan;
+    BiFunction<Path, List<String>, SingleBroker> second =
+        apacheFirst ? SingleBroker::castellan : SingleBroker::apache;
+    String written = takeTurn(first, directory, "", Exit.STOP);
+    written = takeTurn(second, directory, written, Exit.STOP);
+    written = takeTurn(first, directory, written, Exit.KILL);
+    written = takeTurn(second, directory, written, Exit.KILL);
 
-    assertEquals(written, list(SingleBroker::apache, directory));
-    assertEquals(written, list(SingleBroker::castellan, directory));
+    assertEquals(written, list(first, directory));
+    if (apacheFirst) {
+      assertEquals(written, list(second, directory));
+    }
     assertEquals(
         4L * TOPICS.size() * RECORDS,
         written.lines().filter(line -> line.contains(" epoch ")).count());
   }
 
-  /**
-   * Returns the Apache Kafka releases to test. The default build omits 3.4.1, because {@link
-   * #castellanAndApacheTakeOverEachOthersDataDirs} already covers it.
-   */
-  static List<ApacheRelease> receivers() {
-    return CompatibilityMatrix.isFull()
-        ? List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1)
-        : List.of(ApacheRelease.KAFKA_2_7_2);
-  }
-
   @ParameterizedTest
-  @MethodSource("receivers")
+  @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1"})
+  @FullMatrix
   void apacheKafkaOpensDirectoriesCreatedByCastellan(ApacheRelease release, @TempDir Path directory)
       throws Exception {
     BiFunction<Path, List<String>, SingleBroker> apache =

@@ -9,6 +9,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.castellan.compat.harness.BinScriptsFixture;
+import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ZooKeeperOnly;
@@ -149,6 +150,7 @@ class LocalClusterScriptTest {
   }
 
   @Test
+  @FullMatrix
   void ensembleKeepsZnodesAcrossRestart(@TempDir Path directory) throws Exception {
     int offset = FreePorts.offset(PORTS);
     BinScriptsFixture installation = BinScriptsFixture.create(directory);
@@ -241,7 +243,9 @@ class LocalClusterScriptTest {
 
     static Process launch(ProcessBuilder builder, Path home) throws IOException {
       builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-      builder.environment().put("CASTELLAN_OPTS", "-Xmx192m -XX:TieredStopAtLevel=1");
+      builder
+          .environment()
+          .put("CASTELLAN_OPTS", "-Xmx192m " + String.join(" ", JavaCommandBuilder.QUICK_START));
       builder.environment().put("HOME", home.toString());
       builder.environment().put("CASTELLAN_NODE_REGISTRY", home.resolve("nodes").toString());
       return builder.redirectErrorStream(true).start();

@@ -154,7 +154,13 @@ class LogSegmentFilesParityTest {
   }
 
   /** Matches MBeans that are newer than the Apache Kafka release under test. */
-  private static final String NEWER_MBEANS = ".*(AddPartitionsToTxnManager|Cordoned).*";
+  private static final String NEWER_MBEANS =
+      ".*(AddPartitionsToTxnManager|Cordoned|RetentionSizeInPercent|ProducerIdCount"
+          + "|BrokerRequestHandlerAvgIdlePercent|AvgIdleRatio,type=ControllerEventManager"
+          + "|Share(Fetch|Acknowledgement|GroupMetrics|SessionCache)|share-coordinator-metrics"
+          + "|DeprecatedRequestsPerSec"
+          + "|EventQueueProcessingTimeMs|(protocol|state)=\\w+,type=group-coordinator-metrics"
+          + "|type=group-coordinator-metrics/(event-|thread-idle|batch-flush|\\w+-group-rebalance)).*";
 
   /** Matches MBeans that Apache Kafka has only in ZooKeeper mode, and Castellan in both modes. */
   private static final String ZOOKEEPER_MODE_MBEANS =

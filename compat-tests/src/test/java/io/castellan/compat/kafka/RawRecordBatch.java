@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param transactionalId the transactional id to send with the batch, or null for a
  *     non-transactional batch
  */
-record RawRecordBatch(
+public record RawRecordBatch(
     long producerId, int epoch, int sequence, long timestampMs, @Nullable String transactionalId) {
   /** The number of records, and so of sequence numbers, in the batch. */
   static final int RECORDS = 2;
@@ -28,7 +28,7 @@ record RawRecordBatch(
    * @param version the Produce version, from 3 to 8
    * @return the response, positioned at the partition's error code
    */
-  ByteBuffer produce(Socket socket, String topic, int version) throws IOException {
+  public ByteBuffer produce(Socket socket, String topic, int version) throws IOException {
     ByteBuffer frame = ByteBuffer.allocate(500);
     frame.putInt(0).putShort((short) 0).putShort((short) version).putInt(1).putShort((short) -1);
     if (transactionalId == null) {

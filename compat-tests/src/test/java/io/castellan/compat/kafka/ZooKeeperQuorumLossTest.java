@@ -105,7 +105,7 @@ class ZooKeeperQuorumLossTest {
   private static void awaitRecordsFor(Duration time, AckedRecordDurabilityVerifier producers) {
     long deadlineNanos = System.nanoTime() + time.toNanos();
     while (System.nanoTime() < deadlineNanos) {
-      producers.awaitMore(10);
+      producers.awaitOne();
     }
   }
 

@@ -3,6 +3,7 @@ package io.castellan.compat.release;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
@@ -91,7 +92,7 @@ class RegistryUpgradeTest {
     TestServer process =
         released
             ? release.start(home, ready, options)
-            : ReleasedCastellanBuild.startCurrent(home, ready, options);
+            : CastellanLauncher.run(home, ready, options);
     Await.until(
         "the registry of " + home,
         Duration.ofSeconds(30),

@@ -33,7 +33,8 @@ class ReleaseUpgradeAndRollbackTest {
   @MethodSource("io.castellan.compat.release.SingleNode#brokers")
   void recordsOffsetsTransactionsAndZnodesSurviveUpgradeAndRollback(
       ReleasedCastellanBuild release, Layout layout, boolean killed) throws Exception {
-    CompatibilityMatrix.sample(release == ReleasedCastellanBuild.LAST);
+    CompatibilityMatrix.sample(
+        release == ReleasedCastellanBuild.LAST && (killed || layout != Layout.ZOOKEEPER));
     try (SingleNode node = new SingleNode(directory, layout)) {
       node.create(release);
       node.write("before");

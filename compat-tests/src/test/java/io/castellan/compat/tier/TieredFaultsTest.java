@@ -169,10 +169,10 @@ class TieredFaultsTest {
         var transactions = new VerifyingTransactionalProducer(bootstrap, "tx", 2);
         var reader = new VerifyingConsumer(bootstrap, SMALL.topic(), 1);
         var transactionReader = new VerifyingConsumer(bootstrap, "tx", 2)) {
-      large.throttle(Duration.ofMillis(400));
+      large.throttle(Duration.ofSeconds(1));
       large.pad(50_000);
-      small.throttle(Duration.ofMillis(100));
-      transactions.throttle(Duration.ofMillis(100));
+      small.throttle(Duration.ofMillis(250));
+      transactions.throttle(Duration.ofMillis(250));
       transactions.awaitCommit();
       List<Event> events =
           new ArrayList<>(List.of(Event.KILL_DURING_UPLOAD, Event.MOVE_LEADERS, Event.OUTAGE));
@@ -191,7 +191,7 @@ class TieredFaultsTest {
       // So that most of what is verified comes from the store, and has been through the events.
       Map<TopicPartition, Long> ends = new HashMap<>();
       PARTITIONS.forEach(partition -> ends.put(partition, offset(partition, OffsetSpec.latest())));
-      large.throttle(Duration.ofSeconds(1));
+
       ends.forEach(
           (partition, end) ->
               Await.until(

@@ -103,8 +103,10 @@ class TieredSwapTest {
     extendAndCheck(topic);
     topic.moveTo(1, 2);
     extendAndCheck(topic);
-    checkNewReplica(CASTELLAN, 1, 2);
+    // Apache's metadata thread waits for its own writes after it has deleted a topic's objects. If
+    // it is stopped just then, it never learns that it leads no more, and hangs. So it goes first.
     checkNewReplica(APACHE_4_4, 2, 1);
+    checkNewReplica(CASTELLAN, 1, 2);
 
     cluster.swap(1, CASTELLAN);
     topic.moveTo(1, 2);

@@ -2,6 +2,7 @@ package io.castellan.compat.tier;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.compat.harness.CastellanLauncher;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
@@ -51,7 +52,7 @@ class TieredUpgradeTest {
         uploadMore(topic);
         released.stop();
       }
-      try (TestServer current = ReleasedCastellanBuild.startCurrent(directory, ready, options)) {
+      try (TestServer current = CastellanLauncher.run(directory, ready, options)) {
         uploadMore(topic);
         current.stop();
       }

@@ -115,8 +115,9 @@ public final class Await {
                     failure == null ? "" : " (" + failure + ")"),
             failure);
       }
-      // A long wait or an expensive condition must leave the CPU to what it is waiting for.
-      long backoffNanos = Math.min(waitedNanos / 50, maxBackoffNanos);
+      // A long wait or an expensive condition must leave the CPU to what it is waiting for. Most
+      // conditions send a request, whose cost is in other threads.
+      long backoffNanos = Math.min(waitedNanos / 16, maxBackoffNanos);
       long pauseNanos =
           Math.max(backoffNanos, 4 * (THREADS.getCurrentThreadCpuTime() - startCpuNanos));
       LockSupport.parkNanos(Math.max(MIN_PAUSE_NANOS, Math.min(pauseNanos, MAX_PAUSE_NANOS)));

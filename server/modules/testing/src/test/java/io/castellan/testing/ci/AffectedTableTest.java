@@ -14,11 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks {@code .ci/affected.txt} against the sources. */
 @Tag("slow")
@@ -94,6 +97,20 @@ class AffectedTableTest {
             .forEach(module -> problems.add(paths.get(0) + " omits tests of " + module));
       }
     }
+  }
+
+  /** The rows choose those, which they cannot if the harness names a class of the module. */
+  @ParameterizedTest
+  @ValueSource(strings = {"kafka", "zookeeper", "amqp", "schemas", "console"})
+  void noModuleLeadsToMostCompatibilityTests(String module) {
+    Predicate<JavaSource> isCompat = test -> test.isTest() && test.module().equals("compat-tests");
+    List<JavaSource> code =
+        graph.sources().stream()
+            .filter(source -> source.module().endsWith("/" + module) && !source.isTestCode())
+            .toList();
+    long reached = graph.withUsers(code).stream().filter(isCompat).count();
+    long all = graph.sources().stream().filter(isCompat).count();
+    require(reached < all / 2, module + " leads to " + reached + " of " + all + " tests");
   }
 
   @Test
