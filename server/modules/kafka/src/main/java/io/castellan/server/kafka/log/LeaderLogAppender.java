@@ -194,6 +194,7 @@ final class LeaderLogAppender {
               return LogAppendResult.rejected(
                   refusal.error(), refusal.message(), context.logStartOffset);
             }
+            producers.beforeClientAppend(batch, context.leaderEpoch, offset, context.nowMs);
           }
           ProducerStateManager.Rejection violation = producers.check(batch, offset, context.origin);
           if (batch.isTransactional()) {

@@ -111,7 +111,7 @@ public final class ProducerBudget {
   }
 
   private long size() {
-    return (long) producers.size() + verifications.size();
+    return (long) producers.size() + producers.inheritedSize() + verifications.size();
   }
 
   public void close() {

@@ -35,6 +35,10 @@ public final class ProducerStateEntry {
           : Integer.MAX_VALUE - (offsetDelta - lastSequence) + 1;
     }
 
+    boolean hasSequences(int first, int last) {
+      return lastSequence == last && firstSequence() == first;
+    }
+
     public long firstOffset() {
       return lastOffset - offsetDelta;
     }
@@ -94,9 +98,7 @@ public final class ProducerStateEntry {
     }
     for (int i = 0; i < count; i++) {
       BatchMetadata cached = batches[i];
-      if (cached != null
-          && cached.lastSequence == lastSequence
-          && cached.firstSequence() == firstSequence) {
+      if (cached != null && cached.hasSequences(firstSequence, lastSequence)) {
         return cached;
       }
     }

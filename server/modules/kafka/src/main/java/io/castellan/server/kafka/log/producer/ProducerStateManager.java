@@ -37,6 +37,7 @@ public final class ProducerStateManager {
   private LongObjectMap<ProducerStateEntry> producers = new LongObjectHashMap<>(4);
   private final TreeMap<Long, Long> openTxns = new TreeMap<>();
   private final TreeMap<Long, UnreplicatedTxn> unreplicatedTxns = new TreeMap<>();
+  private final InheritedBatches inherited = new InheritedBatches();
   private final String partition;
 
   /** Creates a state manager with no producers for the named partition. */
@@ -64,6 +65,11 @@ public final class ProducerStateManager {
     return producers.size();
   }
 
+  /** Returns the number of producers for which the previous leader's batches are kept too. */
+  int inheritedSize() {
+    return inherited.size();
+  }
+
   /** Returns all producers in no particular order. */
   public Collection<ProducerStateEntry> all() {
     return producers.values();
@@ -84,9 +90,17 @@ public final class ProducerStateManager {
   /** Returns the appended batch with the same producer, epoch and sequence numbers, or null. */
   public ProducerStateEntry.@Nullable BatchMetadata findDuplicate(RecordBatch batch) {
     ProducerStateEntry producer = producers.get(batch.producerId());
-    return producer == null
-        ? null
-        : producer.findDuplicate(batch.producerEpoch(), batch.baseSequence(), batch.lastSequence());
+    if (producer == null) {
+      return null;
+    }
+    ProducerStateEntry.BatchMetadata recent =
+        producer.findDuplicate(batch.producerEpoch(), batch.baseSequence(), batch.lastSequence());
+    return recent != null ? recent : inherited.findDuplicate(producer, batch);
+  }
+
+  /** Call before the leader appends a client's batch; see {@link InheritedBatches}. */
+  public void beforeClientAppend(RecordBatch batch, int leaderEpoch, long offset, long nowMs) {
+    inherited.beforeAppend(producers.get(batch.producerId()), leaderEpoch, offset, nowMs);
   }
 
   /**
@@ -320,7 +334,9 @@ public final class ProducerStateManager {
     }
     for (long producerId : expired) {
       producers.remove(producerId);
+      inherited.remove(producerId);
     }
+    inherited.expire(nowMs);
     if (expired.size() > producers.size()) {
       // The table never shrinks by itself.
       LongObjectMap<ProducerStateEntry> remaining = new LongObjectHashMap<>(4);
@@ -333,6 +349,7 @@ public final class ProducerStateManager {
   /** Removes all producers and transactions. */
   public void clear() {
     producers.clear();
+    inherited.clear();
     openTxns.clear();
     unreplicatedTxns.clear();
   }

@@ -20,6 +20,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests idempotence and transactions on a single partition (KIP-98). */
 class ProducerStateManagerTest {
@@ -55,6 +57,52 @@ class ProducerStateManagerTest {
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
           test.append(PartitionLogFixture.producerBatch(9, 0, 2, false, "a1", "b1")).error());
     }
+  }
+
+  @Test
+  void newLeaderRecognizesRetriesThatNewerBatchesHaveOvertaken() throws Exception {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      for (int sequence = 0; sequence < 20; sequence++) {
+        assertTrue(send(test, 0, sequence, sequence < 7 ? 0 : 1).isAppended());
+      }
+      for (int sequence = 2; sequence < 7; sequence++) {
+        LogAppendResult retry = send(test, 0, sequence, 1);
+        assertTrue(retry.duplicate(), retry::toString);
+        assertEquals(sequence, retry.firstOffset());
+      }
+      assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, send(test, 0, 1, 1).error());
+      assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, send(test, 0, 7, 1).error());
+      assertEquals(20, test.log.logEndOffset());
+
+      test.log.expireProducers(PartitionLogFixture.NOW + 600_000, Long.MAX_VALUE);
+      assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, send(test, 0, 6, 1).error());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"new producer epoch", "expired producer", "truncation"})
+  void sequenceThatIsUsedAgainIsNoRetryFromThePreviousLeader(String reason) throws Exception {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
+      for (int sequence = 0; sequence < 4; sequence++) {
+        send(test, 0, sequence, sequence / 3);
+      }
+      switch (reason) {
+        case "expired producer" -> test.log.expireProducers(PartitionLogFixture.NOW + 100, 100);
+        case "truncation" -> test.log.truncateTo(0, PartitionLogFixture.NOW);
+        default -> {}
+      }
+      long end = test.log.logEndOffset();
+      for (int sequence = 0; sequence < 3; sequence++) {
+        int producerEpoch = reason.equals("new producer epoch") ? 1 : 0;
+        assertEquals(end + sequence, send(test, producerEpoch, sequence, 1).firstOffset());
+      }
+    }
+  }
+
+  private static LogAppendResult send(
+      PartitionLogFixture test, int producerEpoch, int sequence, int leaderEpoch) {
+    return test.append(
+        PartitionLogFixture.producerBatch(9, producerEpoch, sequence, false, "a"), leaderEpoch);
   }
 
   @Test
