@@ -127,7 +127,7 @@ class BrokerDataLossReportingTest {
       lines.assertOne("a directory is gone or is an older copy");
 
       LogDirectories.open(List.of(root)).close();
-      lines.assertOne("may have lost unflushed records", "or the last run ended while");
+      lines.assertOne("may have lost unflushed records", "or the last run ended before");
     }
   }
 

@@ -100,7 +100,8 @@ public final class LogDirectory implements AutoCloseable {
     if (possibleDataLoss) {
       LOG.warn(
           "Log directory may have lost unflushed records: the host crashed, the disk failed or was"
-              + " replaced, or the last run ended while it still doubted its logs directory={}",
+              + " replaced, or the last run ended before it had reported such a loss to the controller"
+              + " directory={}",
           path);
     }
   }
