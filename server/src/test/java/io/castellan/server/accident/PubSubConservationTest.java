@@ -56,7 +56,7 @@ class PubSubConservationTest {
   private static final int TIMEOUT_MS = (int) Await.scaledTimeout(60).toMillis();
   private static final long SEED = Long.getLong("castellan.seed", 0);
   private static final int FAULTS =
-      Integer.getInteger("castellan.faults", CompatibilityMatrix.isFull() ? 24 : 2);
+      Integer.getInteger("castellan.faults", CompatibilityMatrix.isFull() ? 24 : 3);
 
   private final Site site;
   private final List<Machine> nodes;
