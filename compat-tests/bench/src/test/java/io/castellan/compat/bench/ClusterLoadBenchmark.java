@@ -21,6 +21,7 @@ import org.apache.kafka.common.TopicPartition;
 final class ClusterLoadBenchmark {
   private static final int RATE = 300;
   private static final int ROUND_SECONDS = 10;
+  private static final int FLOOR_ROUNDS = 6;
   private static final int PEAK_ROUND_SECONDS = 3;
   private static final int MAX_P99_MS = 50;
 
@@ -32,7 +33,25 @@ final class ClusterLoadBenchmark {
   private ClusterLoadBenchmark() {}
 
   static void measure(BenchmarkRun run) {
-    run.add(measure(KafkaServer.APACHE_4_4), measure(KafkaServer.CASTELLAN));
+    Map<String, Double> apache = measure(KafkaServer.APACHE_4_4);
+    run.add(apache, measure(KafkaServer.CASTELLAN));
+    run.add(
+        new BenchmarkResult(
+            "cluster, CPU µs/record of the I/O alone",
+            apache.getOrDefault("cluster, 100 partitions, CPU µs/record", Double.NaN),
+            floor()));
+  }
+
+  private static double floor() {
+    List<Double> rounds = new ArrayList<>();
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-floor")) {
+      for (int round = 0; round < FLOOR_ROUNDS; round++) {
+        rounds.add(
+            ClusterFloor.measure(
+                workspace.directory("round-" + round), 100, RATE * ROUND_SECONDS, RATE));
+      }
+    }
+    return WarmUp.steadyMedian(rounds);
   }
 
   private static Map<String, Double> measure(KafkaServer server) {
