@@ -209,7 +209,7 @@ class RolloutScriptTest {
   void shortGracePeriodStopsThePodWithoutAsking() throws IOException {
     pods("ready deleted", "ready deleted", "ready deleted");
     assertEquals(
-        "castellan: c-2 stops: the pod's grace period is running out",
+        "castellan: c-2 stops: the pod was given no time to wait",
         rollout("stop", "600", "180").output().strip());
   }
 
