@@ -8,6 +8,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Translates the operator's variables into options of the server's JVM. It runs in a JVM of its
@@ -16,6 +18,9 @@ import java.util.Map;
 public final class StrimziJvmOptions {
   /** What the operator sets if the user has given neither a heap size nor resources. */
   private static final String NO_CHOICE = "-Xms128M";
+
+  private static final Pattern ONLY_INITIAL_HEAP = Pattern.compile("-Xms(\\d{1,15})([mMgG]?)");
+  private static final long MIN_DIRECT_MIB = 32;
 
   private static final String JMX = "-Dcom.sun.management.jmxremote.";
   private static final int JMX_PORT = 9999;
@@ -64,20 +69,34 @@ public final class StrimziJvmOptions {
   private void addHeap(long memoryMib) {
     String chosen = text("KAFKA_HEAP_OPTS");
     String percentage = text("STRIMZI_DYNAMIC_HEAP_PERCENTAGE");
-    if (chosen.isEmpty() && !percentage.isEmpty()) {
+    Matcher initial = ONLY_INITIAL_HEAP.matcher(chosen);
+    if (!percentage.isEmpty() && (chosen.isEmpty() || initial.matches())) {
       long heapMib = memoryMib * Integer.parseInt(percentage) / 100;
       String maxBytes = text("STRIMZI_DYNAMIC_HEAP_MAX");
       if (!maxBytes.isEmpty()) {
         heapMib = Math.min(heapMib, Long.parseLong(maxBytes) >> 20);
       }
+      if (!chosen.isEmpty()) {
+        options.add(chosen);
+        heapMib = Math.max(heapMib, mib(Long.parseLong(initial.group(1)), initial.group(2)));
+      }
       options.add("-Xmx" + heapMib + "m");
       // Otherwise direct buffers may take as much again, which is the whole limit.
       if (!text("KAFKA_JVM_PERFORMANCE_OPTS").contains("MaxDirectMemorySize")) {
-        options.add("-XX:MaxDirectMemorySize=" + heapMib / 2 + "m");
+        long directMib = Math.max(MIN_DIRECT_MIB, Math.min(heapMib, memoryMib - heapMib) / 2);
+        options.add("-XX:MaxDirectMemorySize=" + directMib + "m");
       }
     } else if (!chosen.isEmpty() && !chosen.equals(NO_CHOICE)) {
       options.add(chosen);
     }
+  }
+
+  private static long mib(long size, String unit) {
+    return switch (unit) {
+      case "g", "G" -> size << 10;
+      case "m", "M" -> size;
+      default -> (size >> 20) + 1;
+    };
   }
 
   private void addJmx(Path scratch) throws IOException {

@@ -24,7 +24,10 @@ class StrimziJvmOptionsTest {
     "'', 50, 2048, -Xmx1024m -XX:MaxDirectMemorySize=512m",
     "'', 50, 65536, -Xmx5120m -XX:MaxDirectMemorySize=2560m",
     "-Xms1g -Xmx2g, '', 8192, -Xms1g -Xmx2g",
-    "-Xms3g, 50, 4096, -Xms3g",
+    "-Xms3g, 50, 4096, -Xms3g -Xmx3072m -XX:MaxDirectMemorySize=512m",
+    "-Xms256m, 50, 700, -Xms256m -Xmx350m -XX:MaxDirectMemorySize=175m",
+    "-Xms1073741824, 50, 1024, -Xms1073741824 -Xmx1025m -XX:MaxDirectMemorySize=32m",
+    "-Xms3g, '', 4096, -Xms3g",
     "-XX:MaxRAMPercentage=70, '', 4096, -XX:MaxRAMPercentage=70",
     "-Xms128M, '', 65536, ''",
   })
