@@ -4,11 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigProviderResolver;
 import io.castellan.server.config.ConfigSecrets;
+import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.KeyEffect;
 import io.castellan.server.config.PortOffset;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TieredStorageSettings;
+import io.castellan.server.config.UnsupportedPluginCheck;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.service.NodeHealth;
@@ -37,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StrimziPod {
   /** The system property by which the image's script says that the operator runs this node. */
-  public static final String PROPERTY = "castellan.strimzi";
+  public static final String PROPERTY = UnsupportedPluginCheck.STRIMZI_PROPERTY;
 
   static final String CONFIG_DIR = "/opt/kafka/custom-config/";
   static final String LOGGING = "log4j2.properties";
@@ -77,6 +81,7 @@ public final class StrimziPod {
   public ServerConfig prepare(Map<String, String> variables, Map<String, String> properties) {
     try {
       Map<String, String> written = readKnownContract();
+      rejectDynamicSecrets(written);
       String clusterId = Files.readString(directory.resolve(CLUSTER_ID)).strip();
       MetadataLogMove.run(written, clusterId);
       Map<String, String> environment = new HashMap<>(variables);
@@ -143,6 +148,26 @@ public final class StrimziPod {
         "Castellan runs under Strimzi 1.0 to 1.2, but this operator differs: "
             + sign
             + ". Remove spec.kafka.image from the Kafka resource to run Strimzi's image, or use one of those releases");
+  }
+
+  /**
+   * The operator sends a key's text as a dynamic config if it differs from the described value, as
+   * a reference does. That may not read a Secret, so the operator would restart the pod without
+   * end.
+   */
+  private static void rejectDynamicSecrets(Map<String, String> written) {
+    written.forEach(
+        (key, text) -> {
+          if (ConfigProviderResolver.refersToSecret(written, text)
+              && !key.startsWith("castellan.")
+              && ConfigTable.broker().find(key) != null
+              && !DynamicBrokerConfigKeys.isReadOnly(key)) {
+            throw new ConfigException(
+                "spec.kafka.config of the Kafka resource takes "
+                    + key
+                    + " from a Secret. The operator sets that key as a dynamic config, which may not read Secrets. Give the value itself");
+          }
+        });
   }
 
   private ServerConfig load(Map<String, String> environment, Map<String, String> properties) {

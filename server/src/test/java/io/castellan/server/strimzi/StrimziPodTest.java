@@ -44,6 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts nodes from files like those that the operator mounts. */
 class StrimziPodTest {
@@ -225,6 +226,39 @@ class StrimziPodTest {
   }
 
   @Test
+  void secretInAKeyThatTheOperatorSetsDynamicallyStopsThePod() throws IOException {
+    String reference = "=${strimzisecrets:shop/orders-trustbundle:cluster-ca.crt}";
+    set("custom.key" + reference);
+    assertNotNull(prepare().broker());
+
+    set("ssl.cipher.suites" + reference);
+    assertRefused("spec.kafka.config of the Kafka resource takes ssl.cipher.suites from a Secret");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void foreignReporterIsRefusedAsADynamicConfig(boolean onlyController) throws Exception {
+    if (onlyController) {
+      useOnlyController();
+    }
+    System.setProperty(StrimziPod.PROPERTY, "true");
+    try (StartingNode node = new StartingNode().begin().await();
+        Admin admin = onlyController ? controllerAdmin() : admin()) {
+      assertTrue(node.health.isRunning());
+      String jmx = "org.apache.kafka.common.metrics.JmxReporter";
+      setDynamically(admin, "metric.reporters", jmx);
+
+      ExecutionException refusal =
+          assertThrows(
+              ExecutionException.class,
+              () -> setDynamically(admin, "metric.reporters", jmx + ", a.Reporter"));
+      assertHas(refusal.toString(), "metric.reporters: a.Reporter is not built into Castellan");
+    } finally {
+      System.clearProperty(StrimziPod.PROPERTY);
+    }
+  }
+
+  @Test
   void builtInTieredStorageIsAcceptedWithTheClassPathThatTheOperatorWrites() throws IOException {
     set(
         "remote.log.storage.system.enable=true",
@@ -387,25 +421,8 @@ class StrimziPodTest {
   void controllersReporterFollowsTheClusterWideAllowList() throws Exception {
     useOnlyController();
     int port = useReporter();
-    String certificate = requireNonNull(api).identity.certificatePem();
-    Map<String, Object> client =
-        Map.of(
-            "bootstrap.controllers",
-            "127.0.0.1:" + controlPort,
-            "security.protocol",
-            "SSL",
-            "ssl.truststore.type",
-            "PEM",
-            "ssl.truststore.certificates",
-            certificate,
-            "ssl.keystore.type",
-            "PEM",
-            "ssl.keystore.certificate.chain",
-            certificate,
-            "ssl.keystore.key",
-            api.identity.pem().replace(certificate, ""));
     try (StartingNode node = new StartingNode().begin().await();
-        Admin admin = Admin.create(client)) {
+        Admin admin = controllerAdmin()) {
       assertTrue(node.health.isRunning());
       allowOnly(admin, ".*_activecontrollercount");
 
@@ -418,8 +435,11 @@ class StrimziPodTest {
   }
 
   private static void allowOnly(Admin admin, String pattern) throws Exception {
-    AlterConfigOp change =
-        new AlterConfigOp(new ConfigEntry(ALLOW_LIST, pattern), AlterConfigOp.OpType.SET);
+    setDynamically(admin, ALLOW_LIST, pattern);
+  }
+
+  private static void setDynamically(Admin admin, String key, String value) throws Exception {
+    AlterConfigOp change = new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET);
     admin
         .incrementalAlterConfigs(
             Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""), List.of(change)))
@@ -484,6 +504,27 @@ class StrimziPodTest {
 
   private Admin admin() {
     return Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + clientPort));
+  }
+
+  private Admin controllerAdmin() throws Exception {
+    String certificate = requireNonNull(api).identity.certificatePem();
+    Map<String, Object> client =
+        Map.of(
+            "bootstrap.controllers",
+            "127.0.0.1:" + controlPort,
+            "security.protocol",
+            "SSL",
+            "ssl.truststore.type",
+            "PEM",
+            "ssl.truststore.certificates",
+            certificate,
+            "ssl.keystore.type",
+            "PEM",
+            "ssl.keystore.certificate.chain",
+            certificate,
+            "ssl.keystore.key",
+            api.identity.pem().replace(certificate, ""));
+    return Admin.create(client);
   }
 
   private String brokerState(boolean withCertificate) throws Exception {

@@ -132,6 +132,15 @@ public final class ConfigProviderResolver {
         true);
   }
 
+  /** Returns whether a value, as written among the given entries, refers to a Kubernetes Secret. */
+  public static boolean refersToSecret(Map<String, String> written, String text) {
+    return REFERENCE
+        .matcher(text)
+        .results()
+        .map(found -> written.getOrDefault(PROVIDERS_KEY + "." + found.group(1) + ".class", ""))
+        .anyMatch(type -> type.trim().equals(SECRET_PROVIDER));
+  }
+
   private static boolean isRestrictionKey(String key) {
     return isProviderDefinitionKey(key)
         && (key.endsWith(ALLOWED_PATHS_SUFFIX) || key.endsWith(ALLOWLIST_SUFFIX));

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record KeyReport(
     Map<KeyEffect, List<String>> withoutEffect, List<String> unknown, List<String> warnings) {
-  private static final String REPORTERS = "metric.reporters";
-  private static final List<String> BUILT_IN_REPORTERS =
+  static final String REPORTERS = "metric.reporters";
+  static final List<String> BUILT_IN_REPORTERS =
       List.of(
           CruiseControlSettings.REPORTER,
           StrimziReporterSettings.REPORTER,

@@ -10,6 +10,9 @@ import java.util.TreeMap;
  * the broker refuses to start.
  */
 public final class UnsupportedPluginCheck {
+  /** The system property by which the image says that the Strimzi operator runs this node. */
+  public static final String STRIMZI_PROPERTY = "castellan.strimzi";
+
   /**
    * Maps each plugin config key to what would happen if its class were ignored, for use in the
    * error message.
@@ -58,5 +61,23 @@ public final class UnsupportedPluginCheck {
                     .forPlugin(name);
               }
             });
+  }
+
+  /**
+   * Under Strimzi, fails if a dynamic config gets a metrics reporter that is not built in. Every
+   * pod would refuse it at its next start. After this failure the operator restarts only one.
+   */
+  public static void rejectChange(Map<String, String> before, Map<String, String> after) {
+    String reporters = after.getOrDefault(KeyReport.REPORTERS, "");
+    if (!Boolean.getBoolean(STRIMZI_PROPERTY)
+        || reporters.equals(before.get(KeyReport.REPORTERS))) {
+      return;
+    }
+    for (String name : reporters.split(",", -1)) {
+      if (!name.isBlank() && !KeyReport.BUILT_IN_REPORTERS.contains(name.trim())) {
+        throw new ConfigException(
+            KeyReport.REPORTERS + ": " + name.trim() + " is not built into Castellan");
+      }
+    }
   }
 }

@@ -10,6 +10,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.CordonSettings;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.UnsupportedPluginCheck;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
@@ -257,7 +258,13 @@ final class AlterConfigsProcessor {
         stored -> {
           names.forEach(key -> stored.remove(StoredBrokerConfig.PREFIX + key));
           String cordon = stored.get(CordonSettings.KEY);
+          Map<String, String> before = new TreeMap<>(stored);
           Map<String, String> after = change.apply(stored);
+          try {
+            UnsupportedPluginCheck.rejectChange(before, after);
+          } catch (ConfigException e) {
+            throw invalidBrokerConfig(name, String.valueOf(e.getMessage()));
+          }
           CordonUpdate.check(
               metadataCache.image(), cordon, after.get(CordonSettings.KEY), context.isForwarded());
           String minIsr = after.get("min.insync.replicas");
@@ -331,6 +338,7 @@ final class AlterConfigsProcessor {
       ReplicationThrottleConfigKeys.check(after);
       BrokerConfigLayers.check(current.file(), after, changed.keySet());
       BrokerConfigLayers.checkProviders(current.file(), before, after);
+      UnsupportedPluginCheck.rejectChange(before, after);
     } catch (ConfigException e) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()));
