@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the socket calls, wake-ups and appends that any three brokers need for {@link
@@ -106,15 +107,16 @@ final class ClusterFloor implements AutoCloseable {
   }
 
   /** Fetches until the leader stops, and returns the CPU time. A consumer has no logs. */
-  private static long fetch(Socket leader, Logs logs) throws IOException {
+  private static long fetch(Socket leader, @Nullable Logs logs) throws IOException {
     long startNanos = cpuNanos();
     Handler handler =
         response -> {
-          boolean appends = logs != null && response == Message.RECORD;
-          if (appends) {
+          if (logs != null && response == Message.RECORD) {
             logs.append();
+            leader.send(Message.FETCH_AFTER_APPEND);
+          } else {
+            leader.send(Message.OTHER);
           }
-          leader.send(appends ? Message.FETCH_AFTER_APPEND : Message.OTHER);
         };
     for (boolean open = true; open; ) {
       open = leader.receive(handler);
