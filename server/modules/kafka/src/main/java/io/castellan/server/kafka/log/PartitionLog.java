@@ -1007,8 +1007,9 @@ public final class PartitionLog {
       segments.active().truncateIndexes(offsets.logEndOffset);
       ProducerStateSnapshotFile.deleteAbove(directory, offsets.logEndOffset);
       ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
-      new ProducerStateRebuilder(directory, segments.array())
-          .rebuild(replayed, offsets.logStartOffset, offsets.logEndOffset);
+      ProducerStateRebuilder rebuilder = new ProducerStateRebuilder(directory, segments.array());
+      rebuilder.rebuild(replayed, offsets.logStartOffset, offsets.logEndOffset);
+      rebuilder.addUncommittedBatches(replayed, offsets.highWatermark, offsets.logEndOffset);
       producers.replaceWith(replayed);
       producers.onHighWatermark(offsets.highWatermark);
       truncationPending = false;

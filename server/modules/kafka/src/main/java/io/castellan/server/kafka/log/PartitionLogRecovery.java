@@ -224,6 +224,10 @@ public final class PartitionLogRecovery {
     epochs.truncateFromStart(logStart);
     ProducerStateSnapshotFile.deleteStray(directory, segments, end);
     ProducerStateManager producers = producers(all, localStart, end);
+    if (checkpoints.highWatermark >= 0) {
+      new ProducerStateRebuilder(directory, all)
+          .addUncommittedBatches(producers, Math.max(localStart, checkpoints.highWatermark), end);
+    }
     long recoveryPoint =
         checkpoints.hadCleanShutdown ? end : Math.max(0, Math.min(checkpoints.recoveryPoint, end));
     long highWatermark =

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.log.producer.ProducerBudget;
+import io.castellan.server.kafka.log.producer.ProducerStateEntry;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
 import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
@@ -21,6 +22,9 @@ import org.slf4j.LoggerFactory;
 final class ProducerStateRebuilder {
   private static final Logger LOG = LoggerFactory.getLogger(ProducerStateRebuilder.class);
 
+  /** Limits the search for uncommitted batches if the high watermark has long stood still. */
+  private static final int MAX_UNCOMMITTED_OFFSETS = 100_000;
+
   private final Path directory;
   private final LogSegment[] segments;
 
@@ -37,10 +41,40 @@ final class ProducerStateRebuilder {
    * @param endOffset the offset at which to stop, exclusive
    */
   void rebuild(ProducerStateManager producers, long logStartOffset, long endOffset) {
-    long from = Math.max(logStartOffset, loadSnapshot(producers, endOffset));
+    replay(producers, Math.max(logStartOffset, loadSnapshot(producers, endOffset)), endOffset);
+  }
+
+  /**
+   * Adds the producers' uncommitted batches to a state that may come from a snapshot, which has
+   * only each producer's last batch. Up to five can await their responses. If this replica became
+   * the leader and took the retry of one as out of order, the producer would write them all again
+   * under a new epoch.
+   */
+  void addUncommittedBatches(ProducerStateManager producers, long highWatermark, long endOffset) {
+    long from = Math.max(highWatermark, endOffset - MAX_UNCOMMITTED_OFFSETS);
+    if (producers.all().stream().noneMatch(producer -> producer.mayLackBatchesFrom(from))) {
+      return;
+    }
+    ProducerStateManager uncommitted = new ProducerStateManager(directory.toString());
+    try {
+      replay(uncommitted, from, endOffset);
+    } catch (StorageException e) {
+      // The state is valid without them, and a read of these batches reports the damage.
+      LOG.debug("Cannot read the uncommitted batches directory={}", directory, e);
+      return;
+    }
+    for (ProducerStateEntry replayed : uncommitted.all()) {
+      ProducerStateEntry producer = producers.get(replayed.producerId);
+      if (producer != null) {
+        producer.addEarlierBatches(replayed);
+      }
+    }
+  }
+
+  private void replay(ProducerStateManager producers, long from, long endOffset) {
     for (int i = 0; i < segments.length; i++) {
-      boolean isBeforeSnapshot = i + 1 < segments.length && segments[i + 1].baseOffset() <= from;
-      if (!isBeforeSnapshot && segments[i].baseOffset() < endOffset) {
+      boolean isEarlier = i + 1 < segments.length && segments[i + 1].baseOffset() <= from;
+      if (!isEarlier && segments[i].baseOffset() < endOffset) {
         replay(segments[i], producers, from, endOffset);
       }
     }

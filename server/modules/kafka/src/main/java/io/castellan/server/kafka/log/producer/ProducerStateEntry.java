@@ -105,6 +105,21 @@ public final class ProducerStateEntry {
     return null;
   }
 
+  /** Returns whether there is room for an earlier batch, and one could be at or above an offset. */
+  public boolean mayLackBatchesFrom(long offset) {
+    return count > 0
+        && count < NUM_BATCHES_TO_RETAIN
+        && Objects.requireNonNull(batches[0]).firstOffset() > offset;
+  }
+
+  /** Takes the batches of a replay of this producer, if they are more and end with the same one. */
+  public void addEarlierBatches(ProducerStateEntry replayed) {
+    if (replayed.count > count && replayed.lastRecord().equals(lastRecord())) {
+      System.arraycopy(replayed.batches, 0, batches, 0, replayed.count);
+      count = replayed.count;
+    }
+  }
+
   /** Sets the producer epoch. A new epoch clears the cached batches. */
   void updateEpoch(short newEpoch) {
     if (newEpoch != epoch) {

@@ -17,7 +17,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,6 +99,56 @@ class ProducerStateManagerTest {
         int producerEpoch = reason.equals("new producer epoch") ? 1 : 0;
         assertEquals(end + sequence, send(test, producerEpoch, sequence, 1).firstOffset());
       }
+    }
+  }
+
+  /** The invariant: a retry of any batch at or above the high watermark gets its first offset. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void uncommittedBatchesAreRecognizedAfterRestartsRollsAndTruncations(long seed) throws Exception {
+    Random random = new Random(seed);
+    List<Integer> producerAt = new ArrayList<>();
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "500")) {
+      for (int step = 0; step < 150; step++) {
+        int committed = (int) test.log.highWatermark();
+        int uncommitted = committed + random.nextInt(producerAt.size() - committed + 1);
+        switch (random.nextInt(12)) {
+          case 0 -> test.restart();
+          case 1 -> test.crash();
+          case 2 -> test.log.updateHighWatermark(uncommitted);
+          case 3 -> {
+            test.log.truncateTo(uncommitted, PartitionLogFixture.NOW);
+            producerAt.subList(uncommitted, producerAt.size()).clear();
+          }
+          default -> {
+            int producer = random.nextInt(3);
+            if (Collections.frequency(producerAt.subList(committed, producerAt.size()), producer)
+                < ProducerStateEntry.NUM_BATCHES_TO_RETAIN) {
+              producerAt.add(producer);
+              assertFalse(sendUncommitted(test, producerAt, producerAt.size() - 1).duplicate());
+            }
+          }
+        }
+        for (int offset = (int) test.log.highWatermark(); offset < producerAt.size(); offset++) {
+          LogAppendResult retry = sendUncommitted(test, producerAt, offset);
+          assertTrue(retry.duplicate(), "step " + step + ": " + retry);
+          assertEquals(offset, retry.firstOffset());
+        }
+        assertEquals(producerAt.size(), test.log.logEndOffset());
+      }
+    }
+  }
+
+  /** Sends the batch that belongs at an offset, given the producer of each offset. */
+  private static LogAppendResult sendUncommitted(
+      PartitionLogFixture test, List<Integer> producerAt, int offset) {
+    int producer = producerAt.get(offset);
+    int sequence = Collections.frequency(producerAt.subList(0, offset), producer);
+    ByteBuf batch = PartitionLogFixture.producerBatch(producer, 0, sequence, false, "a");
+    try {
+      return test.log.append(batch, 0, PartitionLogFixture.NOW, AppendOrigin.CLIENT);
+    } finally {
+      batch.release();
     }
   }
 
