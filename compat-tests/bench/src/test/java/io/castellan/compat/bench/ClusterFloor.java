@@ -38,7 +38,7 @@ final class ClusterFloor implements AutoCloseable {
     FETCH_AFTER_APPEND(100),
     OTHER(100);
 
-    private static final Message[] ALL = values();
+    private static final List<Message> ALL = List.of(values());
     private final int bytes;
 
     Message(int bytes) {
@@ -199,7 +199,7 @@ final class ClusterFloor implements AutoCloseable {
     }
 
     void send(Message message) throws IOException {
-      out.clear().put(0, (byte) message.ordinal()).limit(message.bytes);
+      out.clear().put(0, (byte) Message.ALL.indexOf(message)).limit(message.bytes);
       while (out.hasRemaining()) {
         channel.write(out);
       }
@@ -210,7 +210,7 @@ final class ClusterFloor implements AutoCloseable {
       boolean open = channel.read(in) >= 0;
       in.flip();
       while (in.hasRemaining()) {
-        Message message = Message.ALL[in.get(in.position())];
+        Message message = Message.ALL.get(in.get(in.position()));
         if (in.remaining() < message.bytes) {
           break;
         }
