@@ -48,7 +48,9 @@ class ApacheToolLaunchersTest {
       assertTrue(zkCli.err().contains("Node does not exist: /missing"), zkCli.err());
 
       CliToolResult shell = run("ls /brokers\n", "zookeeper-shell.sh " + servers.connect());
-      assertTrue(shell.lines().contains("[ids, seqid, topics]"), shell.out());
+      // Another thread of the shell prints the connection's event, also in the middle of a line.
+      String output = shell.out().replaceAll("\\n(WATCHER::|WatchedEvent .*)\\n", "");
+      assertTrue(output.lines().anyMatch("[ids, seqid, topics]"::equals), shell.out());
       assertEquals("", shell.err());
     }
   }
