@@ -97,9 +97,10 @@ public interface ParsedSchema {
   byte[] encode(String json, @Nullable String messageName);
 
   /**
-   * Like {@link #encode(String, String)}, but an ambiguous value gets its first reading.
+   * Like {@link #encode(String, String)}, but encodes an ambiguous value as the first type that
+   * fits.
    *
-   * @param onGuess is told of the first such value
+   * @param onGuess receives a message about the first ambiguous value
    */
   default byte[] encode(String json, @Nullable String messageName, Consumer<String> onGuess) {
     return encode(json, messageName);

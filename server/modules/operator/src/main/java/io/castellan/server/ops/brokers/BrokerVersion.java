@@ -59,7 +59,7 @@ public record BrokerVersion(@Nullable String castellan, String kafka) {
   /**
    * Asks some brokers at once, and leaves out those that do not respond.
    *
-   * @param onDenial is told if the user may not ask whether a broker is Castellan
+   * @param onDenial receives a message if the user is not authorized to read Castellan's version
    */
   public static Map<Integer, BrokerVersion> fetch(
       KafkaClusterClient kafka, Collection<Integer> brokers, Consumer<String> onDenial) {
