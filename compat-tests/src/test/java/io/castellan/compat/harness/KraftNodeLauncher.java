@@ -20,11 +20,12 @@ final class KraftNodeLauncher implements NodeLauncher {
   /**
    * What Apache Kafka logs as an error in normal operation: a request to a controller that is not
    * active or has no metadata yet, a partition that is added to a topic, and work that is late on a
-   * busy machine.
+   * busy machine or a paused node.
    */
   private static final String APACHE_ROUTINE_ERRORS =
       "ControllerApis .*\\n.*NotControllerException|to exist, but it was missing. Creating|controller event queue overloaded|Exceptionally slow controller event"
-          + "|ControllerApis .*DESCRIBE_CLUSTER.*\\n.*There is no finalized MetadataVersion";
+          + "|ControllerApis .*DESCRIBE_CLUSTER.*\\n.*There is no finalized MetadataVersion"
+          + "|RegistrationResponseHandler: channel manager timed out";
 
   private final KafkaCluster cluster;
   private final Voters voters;
