@@ -346,9 +346,12 @@ class KafkaRequestLimitsTest {
     } else {
       assertEquals(ErrorCode.INVALID_PARTITIONS.code(), result.errorCode());
     }
-    assertTrue(
-        String.valueOf(create("some", 50).errorMessage())
-            .contains("-Dcastellan.request.max.new.partitions"));
+    // The full matrix keeps the default limit, which is above Apache Kafka's.
+    if (!FULL) {
+      assertTrue(
+          String.valueOf(create("some", 50).errorMessage())
+              .contains("-Dcastellan.request.max.new.partitions"));
+    }
   }
 
   @Test
