@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The producers run at full speed during {@link #awaitMore} and for a moment after it, so a
  * fault that follows that call hits requests in flight. Otherwise they leave the CPU to the
- * servers, except in the full matrix.
+ * servers. In the full matrix they only slow down, so that ten minutes of records fit in the heap.
  */
 public final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration BURST = Duration.ofMillis(300);
-  private static final Duration PAUSE = Duration.ofMillis(CompatibilityMatrix.isFull() ? 0 : 500);
+  private static final Duration PAUSE = Duration.ofMillis(CompatibilityMatrix.isFull() ? 25 : 500);
 
   private final String bootstrap;
   private final String topic;

@@ -101,9 +101,7 @@ class KafkaClusterChaosTest {
         // Wait for a first commit, which creates the transaction state topic while all brokers are
         // up.
         transactions.awaitCommit();
-        if (CompatibilityMatrix.isFull()) {
-          producers.throttle(Duration.ZERO);
-        } else {
+        if (!CompatibilityMatrix.isFull()) {
           transactions.throttle(Duration.ofMillis(200));
         }
         producers.awaitMore(100);
