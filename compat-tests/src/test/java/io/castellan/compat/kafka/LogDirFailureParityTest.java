@@ -170,12 +170,16 @@ class LogDirFailureParityTest {
             new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
       // The broker detects a failed log directory only when it performs I/O on it.
       write(servers);
+      // Kept from the wait, as Apache's restarted controller briefly elects the offline replica.
+      List<String> served = new ArrayList<>();
       Await.until(
           failed + " offline log directories",
-          () ->
-              offlineLogDirs(admin) == failed
-                  && topicsWithLeader(admin).size() == TOPICS.size() - failed);
-      for (String topic : topicsWithLeader(admin)) {
+          () -> {
+            served.clear();
+            served.addAll(topicsWithLeader(admin));
+            return offlineLogDirs(admin) == failed && served.size() == TOPICS.size() - failed;
+          });
+      for (String topic : served) {
         consumer.assign(List.of(new TopicPartition(topic, 0)));
         var first = consumer.poll(Await.scaledTimeout(60)).iterator().next();
         transcript.append(topic + ": " + first.offset() + " " + first.value() + "\n");
