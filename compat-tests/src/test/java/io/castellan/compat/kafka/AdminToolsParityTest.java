@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Runs the config, consumer group and record tools of several releases against Castellan and Apache
- * Kafka 3.9.2, and compares their output.
+ * Kafka, and compares their output. The reference is 3.9.2 in ZooKeeper mode, and 4.4.0 in KRaft
+ * mode.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @FullMatrix
@@ -31,13 +32,10 @@ class AdminToolsParityTest {
 
   @BeforeAll
   static void startBoth() {
-    PAIRS.add(
-        SingleBroker.apache(ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), List.of()));
-    // In KRaft mode, the keys that are described follow metadata.version.
-    PAIRS.add(
-        SingleBroker.castellan(
-            WORKSPACE.directory("castellan"),
-            MetadataMode.isKraft() ? List.of("metadata.version=3.9") : List.of()));
+    ApacheRelease reference =
+        MetadataMode.isKraft() ? ApacheRelease.KAFKA_4_4_0 : ApacheRelease.KAFKA_3_9_2;
+    PAIRS.add(SingleBroker.apache(reference, WORKSPACE.directory("apache"), List.of()));
+    PAIRS.add(SingleBroker.castellan(WORKSPACE.directory("castellan"), List.of()));
   }
 
   @AfterAll

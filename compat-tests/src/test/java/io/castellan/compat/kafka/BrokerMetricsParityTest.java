@@ -93,8 +93,10 @@ class BrokerMetricsParityTest {
         .filter(name -> name.matches(".*(BrokerTopicMetrics|ErrorsPerSec).*"))
         .forEach(names::add);
     names.removeIf(name -> !COMPARED.matcher(name).matches());
-    // An idle KRaft controller appends a record twice a second, so this depends on timing.
-    names.removeIf(name -> name.contains("name=LastCommittedRecordOffset,"));
+    // An idle KRaft controller appends a record twice a second, so these depend on timing.
+    names.removeIf(
+        name ->
+            name.matches(".*name=(Last(Committed|Applied)Record|EventQueueOperationsStarted).*"));
     List<String> differences = new ArrayList<>();
     for (String name : names) {
       // Apache Kafka creates a per-topic meter only at its first event, so a missing meter counts

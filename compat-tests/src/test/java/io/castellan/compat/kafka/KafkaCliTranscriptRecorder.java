@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -114,11 +115,16 @@ final class KafkaCliTranscriptRecorder {
 
   /** Runs a tool whose output order is arbitrary and records its lines sorted. */
   CliToolResult runSorted(ApacheCliTool tool, String options) {
+    return runSorted(tool, options, line -> true);
+  }
+
+  /** Records only the lines that pass the filter. */
+  CliToolResult runSorted(ApacheCliTool tool, String options, Predicate<String> filter) {
     return runAndRecord(
         tool,
         List.of(),
         "--bootstrap-server " + bootstrap + " " + options,
-        out -> out.lines().sorted());
+        out -> out.lines().filter(filter).sorted());
   }
 
   /** Runs a tool and records only the parts of its output that match the regular expression. */

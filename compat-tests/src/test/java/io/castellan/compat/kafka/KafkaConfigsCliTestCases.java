@@ -144,7 +144,12 @@ final class KafkaConfigsCliTestCases {
     recorder.run(TOPICS, "--create --topic " + topic + " --partitions 1");
     String entity = "--entity-type topics --entity-name " + topic;
     configs(entity + " --alter --add-config cleanup.policy=compact,min.compaction.lag.ms=5");
-    recorder.runSorted(CONFIGS, entity + " --describe --all");
+    // Kafka 4 dropped three keys, and changed the default of a fourth. Castellan keeps 3.9's.
+    String changed = " *message\\.(downconversion|format|timestamp\\.(difference|after))\\..*";
+    recorder.runSorted(
+        CONFIGS,
+        entity + " --describe --all",
+        line -> MetadataMode.isZooKeeper() || !line.matches(changed));
     configs(entity + " --alter --add-config min.compaction.lag.ms=7,max.compaction.lag.ms=6");
     configs(entity + " --alter --add-config no.such.key=7");
     configs(entity + " --alter --delete-config no.such.key");

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JavaCommandBuilder;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.testing.FullMatrix;
@@ -76,7 +78,9 @@ class KafkaResponseFieldsParityTest {
     assertMatch("produce-fetch", servers -> runProduceAndFetch(servers, 0, 11, 0, 17));
   }
 
+  /** In KRaft mode, groups behave as {@link #responsesMatchApacheKafka44 in Kafka 4.4}. */
   @Test
+  @ZooKeeperOnly
   void groupResponsesMatchApacheKafka39() throws Exception {
     assertMatch("group", servers -> runGroupScenarios(servers, apacheVersions(), true));
   }
@@ -153,18 +157,23 @@ class KafkaResponseFieldsParityTest {
    * 4.4.0, a group's authorized operations include config operations. During a rebalance,
    * DescribeGroups shows the members' previous state. An offset commit by a member of an unknown
    * group reports that the group is missing. A partition that is listed twice in ListOffsets gets
-   * only one response.
+   * only one response. In KRaft mode, Castellan has the first and the third too, so they stay.
    */
   private static String normalizeTo392(String transcript) {
-    return transcript
+    String common =
+        without("ListOffsets, the same partition twice", transcript)
+            .replaceAll("(Rebalance type=.*) members=.*", "$1");
+    if (MetadataMode.isKraft()) {
+      return common;
+    }
+    return without("unknown group, commit of a member", common)
         .replace("perations=3400", "perations=328")
-        .replaceAll("(Rebalance type=.*) members=.*", "$1")
         // Joins the two ranges of versions that differed only in those operations.
-        .replaceAll("(v\\d)(?:-5)?(: .*perations=328.*\n) +v6-10\\2", "$1-10$2")
-        .replaceAll(
-            "(?s)\\? (unknown group, commit of a member|ListOffsets, the same partition twice)\n"
-                + ".*?(?=\\? )",
-            "");
+        .replaceAll("(v\\d)(?:-5)?(: .*perations=328.*\n) +v6-10\\2", "$1-10$2");
+  }
+
+  private static String without(String step, String transcript) {
+    return transcript.replaceAll("(?s)\\? " + step + "\n.*?(?=\\? )", "");
   }
 
   /**

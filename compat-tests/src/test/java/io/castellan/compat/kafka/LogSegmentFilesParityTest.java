@@ -158,7 +158,7 @@ class LogSegmentFilesParityTest {
       ".*(AddPartitionsToTxnManager|Cordoned|RetentionSizeInPercent|ProducerIdCount"
           + "|BrokerRequestHandlerAvgIdlePercent|AvgIdleRatio,type=ControllerEventManager"
           + "|Share(Fetch|Acknowledgement|GroupMetrics|SessionCache)|share-coordinator-metrics"
-          + "|DeprecatedRequestsPerSec"
+          + "|DeprecatedRequestsPerSec|number-of-(observers|voters)|uncommitted-voter-change"
           + "|EventQueueProcessingTimeMs|(protocol|state)=\\w+,type=group-coordinator-metrics"
           + "|type=group-coordinator-metrics/(event-|thread-idle|batch-flush|\\w+-group-rebalance)).*";
 

@@ -9,6 +9,7 @@ import io.castellan.compat.harness.KafkaServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.Recordings;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.testing.Await;
 import java.io.IOException;
@@ -67,6 +68,7 @@ class MBeanCoverageTest {
   }
 
   @Test
+  @ZooKeeperOnly
   void zooKeeperModeHasWhatKafka39Has() throws Exception {
     List<String> apache =
         Recordings.lines(
