@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JmxClient;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.RealProcesses;
 import io.castellan.compat.harness.SingleBroker;
@@ -94,9 +95,8 @@ class BrokerMetricsParityTest {
         .forEach(names::add);
     names.removeIf(name -> !COMPARED.matcher(name).matches());
     // An idle KRaft controller appends a record twice a second, so these depend on timing.
-    names.removeIf(
-        name ->
-            name.matches(".*name=(Last(Committed|Applied)Record|EventQueueOperationsStarted).*"));
+    String timed = ".*name=(Last(Committed|Applied)Record|EventQueueOperationsStarted).*";
+    names.removeIf(name -> MetadataMode.isKraft() && name.matches(timed));
     List<String> differences = new ArrayList<>();
     for (String name : names) {
       // Apache Kafka creates a per-topic meter only at its first event, so a missing meter counts

@@ -158,13 +158,17 @@ class LogSegmentFilesParityTest {
       ".*(AddPartitionsToTxnManager|Cordoned|RetentionSizeInPercent|ProducerIdCount"
           + "|BrokerRequestHandlerAvgIdlePercent|AvgIdleRatio,type=ControllerEventManager"
           + "|Share(Fetch|Acknowledgement|GroupMetrics|SessionCache)|share-coordinator-metrics"
-          + "|DeprecatedRequestsPerSec|number-of-(observers|voters)|uncommitted-voter-change"
+          + "|DeprecatedRequestsPerSec"
           + "|EventQueueProcessingTimeMs|(protocol|state)=\\w+,type=group-coordinator-metrics"
           + "|type=group-coordinator-metrics/(event-|thread-idle|batch-flush|\\w+-group-rebalance)).*";
 
   /** Matches MBeans that Apache Kafka has only in ZooKeeper mode, and Castellan in both modes. */
   private static final String ZOOKEEPER_MODE_MBEANS =
       "kafka.controller:.*type=Controller(Stats|EventManager)/.*";
+
+  /** Matches the Raft metrics that Kafka 4 added. */
+  private static final String NEWER_RAFT_MBEANS =
+      ".*raft-metrics/(number-of-(observers|voters)|uncommitted-voter-change)";
 
   /** Checks that every Castellan MBean and attribute also exists in Apache Kafka. */
   private static void requireNoExtraMBeans(
@@ -173,6 +177,7 @@ class LogSegmentFilesParityTest {
     unknown.removeAll(normalizedNames(apache));
     unknown.removeIf(name -> name.matches(NEWER_MBEANS));
     unknown.removeIf(name -> MetadataMode.isKraft() && name.matches(ZOOKEEPER_MODE_MBEANS));
+    unknown.removeIf(name -> MetadataMode.isKraft() && name.matches(NEWER_RAFT_MBEANS));
     if (!unknown.isEmpty()) {
       throw new IllegalStateException("MBeans that Apache Kafka does not have: " + unknown);
     }
