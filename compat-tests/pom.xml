@@ -210,6 +210,9 @@
       <properties>
         <!-- Tests with real timers take turns, and the other JVMs must keep the cores busy meanwhile. -->
         <forkCount>5</forkCount>
+        <!-- Most of them share a package, so in the order of the files all JVMs would wait at once. -->
+        <surefire.runOrder>random</surefire.runOrder>
+        <surefire.runOrder.random.seed>1</surefire.runOrder.random.seed>
       </properties>
     </profile>
     <!-- Repeats the TLS tests with the JDK as the only TLS provider, and the Kafka tests in KRaft mode. -->
