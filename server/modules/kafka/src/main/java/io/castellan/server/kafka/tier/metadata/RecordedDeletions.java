@@ -8,7 +8,8 @@ import java.util.stream.Stream;
  * What the metadata topic says has been deleted of one partition. A segment that is merely missing
  * from the list proves nothing, because the topic may have lost records.
  *
- * @param untilOffset the offset after the highest finished segment whose deletion has started
+ * @param untilOffset the offset after the highest finished segment whose deletion has started,
+ *     unless other segments have its records
  * @param abandoned the latest uploads that were given up. A request that timed out may create their
  *     objects later.
  * @param topicDeleted whether a broker has recorded that the controller deleted the topic
@@ -18,9 +19,16 @@ public record RecordedDeletions(long untilOffset, List<Uuid> abandoned, boolean 
 
   private static final int MAX_ABANDONED = 32;
 
-  /** Adds a segment, in the state that it had before its deletion started. */
-  RecordedDeletions with(RemoteSegment segment) {
-    if (segment.state() == RemoteSegment.State.COPY_FINISHED) {
+  /**
+   * Adds a segment, in the state that it had before its deletion started. A finished one that
+   * repeats others counts as given up: a deposed leader deletes its upload without knowing that its
+   * successor has found it complete.
+   */
+  RecordedDeletions with(RemoteSegment segment, RemoteSegments others) {
+    boolean isRepeat =
+        others.find(segment.epochs().get(0).epoch(), segment.startOffset()) != null
+            && others.find(segment.lastEpoch(), segment.endOffset()) != null;
+    if (segment.state() == RemoteSegment.State.COPY_FINISHED && !isRepeat) {
       return new RecordedDeletions(
           Math.max(untilOffset, segment.endOffset() + 1), abandoned, topicDeleted);
     }

@@ -96,7 +96,7 @@ final class SegmentMetadataCache {
     Entry entry = entries.computeIfAbsent(next.partition(), Entry::new);
     RemoteSegments segments = entry.segments;
     if (old != null && old.state() != next.state() && next.state() == State.DELETE_STARTED) {
-      segments = segments.withDeletions(segments.deletions().with(old));
+      segments = segments.withDeletions(segments.deletions().with(old, segments.without(old)));
     }
     if (next.state() == State.DELETE_FINISHED) {
       entry.byId.remove(next.id());
