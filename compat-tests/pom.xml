@@ -214,6 +214,19 @@
         <surefire.runOrder>random</surefire.runOrder>
         <surefire.runOrder.random.seed>1</surefire.runOrder.random.seed>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <!-- One after the other, they would take longer than all other tests. CI's loads are light. -->
+                <castellan.timer.slots>2</castellan.timer.slots>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- Repeats the TLS tests with the JDK as the only TLS provider, and the Kafka tests in KRaft mode. -->
     <profile>

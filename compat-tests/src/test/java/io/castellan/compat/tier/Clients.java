@@ -21,22 +21,26 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
 
 /** Apache's Java clients of one cluster. Configs are written as {@code key=value}. */
 final class Clients implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final String bootstrap;
-  private final Admin admin;
   private final KafkaProducer<byte[], byte[]> producer;
+  private @Nullable Admin admin;
 
   Clients(String bootstrap) {
     this.bootstrap = bootstrap;
-    admin = Admin.create(config());
     producer = newProducer("linger.ms=0");
   }
 
-  Admin admin() {
+  /** Connects at the first call, because the client spins while it reaches no broker. */
+  synchronized Admin admin() {
+    if (admin == null) {
+      admin = Admin.create(config());
+    }
     return admin;
   }
 
@@ -78,7 +82,7 @@ final class Clients implements AutoCloseable {
               ? new AlterConfigOp(new ConfigEntry(pair[0], pair[1]), OpType.SET)
               : new AlterConfigOp(new ConfigEntry(setting, ""), OpType.DELETE));
     }
-    get(admin.incrementalAlterConfigs(Map.of(new ConfigResource(type, name), changes)).all());
+    get(admin().incrementalAlterConfigs(Map.of(new ConfigResource(type, name), changes)).all());
   }
 
   /** Parses settings. Of two with the same key, the later one holds. */
@@ -105,8 +109,10 @@ final class Clients implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     producer.close(Duration.ZERO);
-    admin.close(Duration.ZERO);
+    if (admin != null) {
+      admin.close(Duration.ZERO);
+    }
   }
 }

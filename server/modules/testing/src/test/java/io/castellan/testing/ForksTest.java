@@ -20,6 +20,8 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -46,15 +48,19 @@ class ForksTest {
     assertEquals(1500, ports.size());
   }
 
-  @Test
-  void realTimersTakeTurns() throws Exception {
-    Process first = fork("hasRealTimers");
-    assertEquals("running", first.inputReader().readLine());
-    Process second = fork("hasRealTimers");
-    assertEquals("waiting", second.inputReader().readLine());
-    assertFalse(second.inputReader().ready());
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void realTimersTakeTurns(int slots) throws Exception {
+    String option = "-Dcastellan.timer.slots=" + slots;
+    for (int i = 0; i < slots; i++) {
+      assertEquals("running", fork("hasRealTimers", option).inputReader().readLine());
+    }
+    Process first = forks.get(0);
+    Process last = fork("hasRealTimers", option);
+    assertEquals("waiting", last.inputReader().readLine());
+    assertFalse(last.inputReader().ready());
     first.outputWriter().append('x').flush();
-    assertEquals("running", second.inputReader().readLine());
+    assertEquals("running", last.inputReader().readLine());
     assertTrue(first.isAlive());
   }
 
