@@ -399,10 +399,12 @@ class ManagementTest {
     }
     publish("", "dead", "never died");
     for (String queue : List.of("full", "work", "gone", "work")) {
+      long before = channel.messageCount("dead");
       publish("amq.direct", queue, queue);
       channel.basicReject(channel.basicGet(queue, false).getEnvelope().getDeliveryTag(), false);
+      // The dead letters of different queues may overtake each other.
+      Await.strictly("the dead letter", () -> channel.messageCount("dead") == before + 1);
     }
-    Await.strictly("the dead letters", () -> channel.messageCount("dead") == 5);
     channel.queueDelete("gone");
     channel.queueBind("bystander", "amq.direct", "work");
     publish("", "full", "in the way");
