@@ -58,6 +58,7 @@ public final class LogView {
 
   private final List<LeaderEpochFileCache.Entry> leaderEpochs;
   private final @Nullable RemoteLog remote;
+  private final PartitionLogEventListener owner;
   private final Supplier<LogView> latestView;
 
   /** Set on the latest view while the log shortens a file, before it publishes the next view. */
@@ -77,6 +78,7 @@ public final class LogView {
       long firstUnstableOffset,
       List<LeaderEpochFileCache.Entry> leaderEpochs,
       @Nullable RemoteLog remote,
+      PartitionLogEventListener owner,
       Supplier<LogView> latestView) {
     this.remote = remote;
     this.segments = segments.array();
@@ -93,6 +95,7 @@ public final class LogView {
     this.cleanerOffset = offsets.cleanerOffset;
     this.truncationCount = offsets.truncationCount;
     this.leaderEpochs = leaderEpochs;
+    this.owner = owner;
     this.latestView = latestView;
   }
 
@@ -240,6 +243,10 @@ public final class LogView {
    */
   public @Nullable LogReadResult read(
       long offset, int maxBytes, FetchIsolation isolation, boolean minOneBatch, boolean mayBlock) {
+    // The loss may have come after the caller's check of the role. A consumer would skip the gap.
+    if (isolation != FetchIsolation.LOG_END && owner.isIncomplete()) {
+      return LogReadResult.CLOSED;
+    }
     if (offset < logStartOffset || offset > logEndOffset) {
       return LogReadResult.OUT_OF_RANGE;
     }

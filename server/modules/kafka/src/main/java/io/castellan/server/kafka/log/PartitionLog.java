@@ -1227,6 +1227,7 @@ public final class PartitionLog {
         producers.firstUnstableOffset(),
         epochs.entries(),
         remote,
+        owner,
         this::latestView);
   }
 }

@@ -42,6 +42,11 @@ public interface PartitionLogEventListener {
    */
   void onRecordsLost(long fromOffset);
 
+  /** Returns whether the log has lost records that another replica may have. Thread-safe. */
+  default boolean isIncomplete() {
+    return false;
+  }
+
   /**
    * Reports that the log has recreated files that were missing from its directory. The listener
    * must not call back into the log.

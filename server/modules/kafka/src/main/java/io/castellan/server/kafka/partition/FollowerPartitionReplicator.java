@@ -80,7 +80,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     this.fetchers = context.fetchers();
     this.hasTieredStorage = context.remoteLogs() != null;
     this.stateMachine = new FollowerFetchStateMachine(fetchers.truncateOnFetch(), this);
-    this.damaged = recovery == null && partition.dataLossHandler().isPending();
+    this.damaged = recovery == null && partition.dataLossHandler().isIncomplete();
     if (damaged) {
       stateMachine.truncateBeforeFetching();
     }
@@ -184,7 +184,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
         // Invariant: the leader serves, and has all that is truncated here.
         checkpointsStale = true;
         partition.dataLossHandler().truncate(leader, leaderEpoch);
-        damaged = partition.dataLossHandler().isPending();
+        damaged = partition.dataLossHandler().isIncomplete();
         return damaged ? STOP : nextAction();
       } else if (recovery != null && recovery.hasReachedTarget()) {
         checkpointsStale |= compaction.flushReplacements(nowMs());

@@ -212,7 +212,7 @@ public final class PartitionHandle implements FetchablePartition {
 
   /** Returns whether this replica has lost records that it may yet fetch again. */
   public boolean isIncomplete() {
-    return partition.dataLossHandler().isPending();
+    return partition.dataLossHandler().isIncomplete();
   }
 
   /** Queues the start of a new segment. */

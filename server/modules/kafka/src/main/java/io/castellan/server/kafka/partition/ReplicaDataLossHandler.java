@@ -71,7 +71,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   void restore() {
     mayBeSnapshot = partition.storage().directory().hadProcessCrash();
     firstLostOffset = ReplicaDataLossMarkerFile.read(partition.log().directory()).orElse(NONE_LOST);
-    if (isPending()) {
+    if (isIncomplete()) {
       ReplicaFlag.INTACT.set(partition.log().directory(), false);
     }
   }
@@ -154,7 +154,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
           .executeOnLaneThread(
               () -> {
                 Path path = partition.log().directory();
-                if (!isPending()
+                if (!isIncomplete()
                     && (caughtUp || partition.role().isLeader())
                     && ReplicaFlag.INTACT.set(path, true)) {
                   markedIntact = path;
@@ -206,7 +206,8 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
    * Returns true if this replica has lost records, and has neither truncated its log nor accepted
    * the gap.
    */
-  boolean isPending() {
+  @Override
+  public boolean isIncomplete() {
     return firstLostOffset != NONE_LOST;
   }
 
@@ -218,7 +219,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
    *     stay offline until it is removed from the ISR
    */
   boolean prepareForRole(LeaderAndIsrPartitionState partitionState) {
-    if (!isPending()) {
+    if (!isIncomplete()) {
       return true;
     }
     boolean inSync = partitionState.isr().contains(brokerId);
@@ -288,7 +289,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   void endRepair() {
-    if (awaitsReplacements && !isPending()) {
+    if (awaitsReplacements && !isIncomplete()) {
       ReplicaDataLossMarkerFile.delete(partition.log().directory());
       awaitsReplacements = false;
     }
@@ -307,7 +308,7 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   private void report() {
-    reporting = isPending() && partition.isOffline() && !partition.log().isClosed();
+    reporting = isIncomplete() && partition.isOffline() && !partition.log().isClosed();
     if (reporting) {
       reportToController.run();
       partition.executor().schedule(REPORT_INTERVAL_MS, this::report);

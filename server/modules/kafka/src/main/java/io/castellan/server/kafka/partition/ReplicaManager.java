@@ -194,7 +194,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       entry.partitionLog().highestProducerId().ifPresent(highestProducerIds::add);
       partition.dataLossHandler().restore();
       checkForLostRecords(partition, entry.directory());
-      if (partition.dataLossHandler().isPending()) {
+      if (partition.dataLossHandler().isIncomplete()) {
         incompleteAtStartup.add(partition.topicPartition());
       }
     }

@@ -15,6 +15,8 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -27,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -39,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Damages a segment under a running broker. No reader may stall or skip a record in silence, and
@@ -130,6 +134,40 @@ class DamagedSegmentTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 6})
+  void fetchThatWaitsForTheDiskSkipsNothingThatAnotherReplicaHas(int replicaId) throws Exception {
+    var disk = new CompletableFuture<Void>();
+    try (var broker = new TestBrokerWithoutZooKeeper(dir);
+        var client = new RawKafkaClient(broker.address())) {
+      broker.createTopic("t", 1, List.of(TestBrokerWithoutZooKeeper.BROKER, 6), CONFIG);
+      produce(client, 0, RECORDS, 1);
+      client.sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetchBy(6, RECORDS));
+      PartitionHandle partition = broker.partition("t", 0);
+      Await.strictly(() -> partition.view().highWatermark() == RECORDS);
+      LogSegment segment = partition.view().segments()[1];
+      apply(Damage.ZEROS, segment.path(), 2);
+      assertEquals(CORRUPT, fetch(client, 12, 0, 7).errorCode());
+
+      int id;
+      try {
+        broker.readExecutor().execute(disk::join);
+        Await.strictly(() -> broker.readExecutor().depth() == 0);
+        id = client.send(ApiKey.FETCH, 12, fetchBy(replicaId, 7));
+        Await.strictly(() -> broker.readExecutor().depth() > 0);
+        Files.move(segment.path(), dir.resolve("damaged"));
+        segment.requestRepair();
+        Await.strictly(() -> partition.view().segments().length == 2);
+      } finally {
+        disk.complete(null);
+      }
+      var response = (Fetch.Response) client.receive(ApiKey.FETCH, 12, id);
+      var data = response.responses().get(0).partitions().get(0);
+      assertEquals(-1, firstOffset(data));
+      assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER.code(), data.errorCode());
+    }
+  }
+
   @Test
   @Tag("slow")
   void replicatedSegmentIsFetchedAgain() throws Exception {
@@ -198,6 +236,11 @@ class DamagedSegmentTest {
 
   /** Writes records whose timestamps are their offsets. */
   private static void produce(RawKafkaClient client, int from, int until) throws IOException {
+    produce(client, from, until, -1);
+  }
+
+  private static void produce(RawKafkaClient client, int from, int until, int acks)
+      throws IOException {
     for (int offset = from; offset < until; offset++) {
       ByteBuf batch = Unpooled.buffer();
       new RecordBatchBuilder(batch).append(offset, null, new byte[VALUE_BYTES]).finish();
@@ -205,7 +248,7 @@ class DamagedSegmentTest {
       var request =
           new Produce.Request(
               null,
-              (short) -1,
+              (short) acks,
               15_000,
               List.of(new Produce.Request.TopicProduceData("t", Uuid.ZERO, List.of(data))));
       assertEquals(
@@ -229,6 +272,13 @@ class DamagedSegmentTest {
         .get(0)
         .partitions()
         .get(0);
+  }
+
+  private static Fetch.Request fetchBy(int replicaId, long offset) {
+    var topics = SampleKafkaRequests.fetch("t", Uuid.ZERO, 0, offset, -1, -1, 0).topics();
+    var state = new Fetch.Request.ReplicaState(-1, -1);
+    return new Fetch.Request(
+        null, replicaId, state, 10, 1, 1 << 20, (byte) 0, 0, -1, topics, List.of(), "");
   }
 
   private static long firstOffset(Fetch.Response.PartitionData data) {

@@ -78,7 +78,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -325,7 +324,7 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
   }
 
   /** Returns the single-threaded executor on which fetches read from disk. */
-  Executor readExecutor() {
+  Lane readExecutor() {
     return readLane;
   }
 

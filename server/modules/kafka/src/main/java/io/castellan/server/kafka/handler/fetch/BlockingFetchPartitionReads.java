@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.handler.fetch;
 
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -19,7 +20,12 @@ final class BlockingFetchPartitionReads {
    * @param executor the disk read threads of the partition's log directory
    */
   record Read(
-      int index, String topic, FetchRequestPartition target, LogView view, Executor executor) {}
+      int index,
+      String topic,
+      FetchRequestPartition target,
+      PartitionHandle partition,
+      LogView view,
+      Executor executor) {}
 
   private final List<Read> reads = new ArrayList<>();
 

@@ -259,13 +259,13 @@ final class FetchRequestLogReader {
     boolean mustDefer =
         (!deferredReads.isEmpty() || needsConversion())
             && view.hasRecordsAt(target.request().fetchOffset(), isolation);
-    PartitionFetchResult result = mustDefer ? null : readLog(topic, target, view, false);
+    PartitionFetchResult result = mustDefer ? null : readLog(topic, target, partition, view, false);
     if (result != null) {
       return result;
     }
     deferredReads.add(
         new BlockingFetchPartitionReads.Read(
-            results.size(), topic, target, view, partition.diskReadExecutor()));
+            results.size(), topic, target, partition, view, partition.diskReadExecutor()));
     return PartitionFetchResult.of(topic, target, view, null, 0, null);
   }
 
@@ -290,7 +290,8 @@ final class FetchRequestLogReader {
         read.view().isTruncatedSince()
             ? PartitionFetchResult.failed(
                 read.topic(), read.target(), ErrorCode.NOT_LEADER_OR_FOLLOWER)
-            : requireNonNull(readLog(read.topic(), read.target(), read.view(), true));
+            : requireNonNull(
+                readLog(read.topic(), read.target(), read.partition(), read.view(), true));
     // Store the result before loading its records into the page cache, so that its segment slice is
     // released even if loading throws.
     results.set(read.index(), result);
@@ -305,7 +306,11 @@ final class FetchRequestLogReader {
    * Reads one partition's log. Returns null if the read would block and blocking is not allowed.
    */
   private @Nullable PartitionFetchResult readLog(
-      String topic, FetchRequestPartition target, LogView view, boolean mayBlock) {
+      String topic,
+      FetchRequestPartition target,
+      PartitionHandle partition,
+      LogView view,
+      boolean mayBlock) {
     Fetch.Request.Partition requested = target.request();
     int maxBytes = Math.min(Math.max(requested.partitionMaxBytes(), 0), remainingBytes);
     // Before Fetch v3, read the first batch of every partition even if it exceeds the size limit;
@@ -335,6 +340,9 @@ final class FetchRequestLogReader {
         downloads.add(read.pending());
       }
       slice = read.slice();
+      if (mayHaveSkippedRecords(partition, view, requested)) {
+        return PartitionFetchResult.failed(topic, target, ErrorCode.NOT_LEADER_OR_FOLLOWER);
+      }
       if (slice != null && !mayBlock && !slice.isLikelyCached()) {
         return null;
       }
@@ -363,6 +371,18 @@ final class FetchRequestLogReader {
         slice.release();
       }
     }
+  }
+
+  /**
+   * Returns whether this replica may have lost records since the fetch looked it up. A follower
+   * would copy the gap. Only a leader in its unclean recovery asks for such a log.
+   */
+  private boolean mayHaveSkippedRecords(
+      PartitionHandle partition, LogView view, Fetch.Request.Partition requested) {
+    // In this order, because a truncation ends the loss.
+    return replica != null
+        && (partition.isIncomplete() || view.isTruncatedSince())
+        && !partition.role().follows(replica.brokerId(), requested.currentLeaderEpoch());
   }
 
   /**

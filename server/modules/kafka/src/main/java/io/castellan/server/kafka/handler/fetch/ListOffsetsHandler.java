@@ -231,6 +231,11 @@ public final class ListOffsetsHandler
       CompletableFuture<TimestampAndOffset> lookup =
           OffsetLookup.find(
               view, requested.timestamp(), isolation, role.leaderEpoch(), request.timeoutMs());
+      if (role.isLeader() && partition.isIncomplete()) {
+        // The search may have passed over the records that were just lost.
+        return CompletableFuture.completedFuture(
+            errorResult(requested, ErrorCode.NOT_LEADER_OR_FOLLOWER));
+      }
       if (!lookup.isDone()) {
         remoteSearches.increment();
         var unused = lookup.whenComplete((offset, failure) -> remoteSearches.decrement());

@@ -24,6 +24,7 @@ class BlockingFetchPartitionReadsTest {
   private final BlockingFetchPartitionReads reads = new BlockingFetchPartitionReads();
   private final List<String> events = new ArrayList<>();
 
+  @SuppressWarnings("NullAway") // Only the actions use a read's partition.
   BlockingFetchPartitionReadsTest(@TempDir Path root) throws IOException {
     Executor first = firstDisk::add;
     Executor second = secondDisk::add;
@@ -34,7 +35,7 @@ class BlockingFetchPartitionReadsTest {
         FetchRequestPartition target = new FetchRequestPartition("t", Uuid.ZERO, requested);
         reads.add(
             new BlockingFetchPartitionReads.Read(
-                i, "t", target, test.log.view(), i == 2 ? second : first));
+                i, "t", target, null, test.log.view(), i == 2 ? second : first));
       }
     }
   }
