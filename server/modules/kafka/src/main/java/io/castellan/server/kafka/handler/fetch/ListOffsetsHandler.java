@@ -232,7 +232,7 @@ public final class ListOffsetsHandler
           OffsetLookup.find(
               view, requested.timestamp(), isolation, role.leaderEpoch(), request.timeoutMs());
       if (role.isLeader() && partition.isIncomplete()) {
-        // The search may have passed over the records that were just lost.
+        // The search may have skipped the records that were just lost.
         return CompletableFuture.completedFuture(
             errorResult(requested, ErrorCode.NOT_LEADER_OR_FOLLOWER));
       }

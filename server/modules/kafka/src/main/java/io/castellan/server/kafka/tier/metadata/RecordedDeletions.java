@@ -21,14 +21,14 @@ public record RecordedDeletions(long untilOffset, List<Uuid> abandoned, boolean 
 
   /**
    * Adds a segment, in the state that it had before its deletion started. A finished one that
-   * repeats others counts as given up: a deposed leader deletes its upload without knowing that its
-   * successor has found it complete.
+   * duplicates others counts as abandoned: a deposed leader deletes its upload without knowing that
+   * its successor has found it complete.
    */
   RecordedDeletions with(RemoteSegment segment, RemoteSegments others) {
-    boolean isRepeat =
+    boolean isDuplicate =
         others.find(segment.epochs().get(0).epoch(), segment.startOffset()) != null
             && others.find(segment.lastEpoch(), segment.endOffset()) != null;
-    if (segment.state() == RemoteSegment.State.COPY_FINISHED && !isRepeat) {
+    if (segment.state() == RemoteSegment.State.COPY_FINISHED && !isDuplicate) {
       return new RecordedDeletions(
           Math.max(untilOffset, segment.endOffset() + 1), abandoned, topicDeleted);
     }
