@@ -16,6 +16,7 @@ import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.segment.LogSegment;
+import io.castellan.server.kafka.log.segment.OpenSegmentCache;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
@@ -140,11 +141,7 @@ class DamagedSegmentTest {
     var disk = new CompletableFuture<Void>();
     try (var broker = new TestBrokerWithoutZooKeeper(dir);
         var client = new RawKafkaClient(broker.address())) {
-      broker.createTopic("t", 1, List.of(TestBrokerWithoutZooKeeper.BROKER, 6), CONFIG);
-      produce(client, 0, RECORDS, 1);
-      client.sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetchBy(6, RECORDS));
-      PartitionHandle partition = broker.partition("t", 0);
-      Await.strictly(() -> partition.view().highWatermark() == RECORDS);
+      PartitionHandle partition = replicatedPartition(broker, client);
       LogSegment segment = partition.view().segments()[1];
       apply(Damage.ZEROS, segment.path(), 2);
       assertEquals(CORRUPT, fetch(client, 12, 0, 7).errorCode());
@@ -165,6 +162,42 @@ class DamagedSegmentTest {
       var data = response.responses().get(0).partitions().get(0);
       assertEquals(-1, firstOffset(data));
       assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER.code(), data.errorCode());
+    }
+  }
+
+  @Test
+  void searchThatWaitsForTheDiskSkipsNothingThatAnotherReplicaHas() throws Exception {
+    var opening = new CompletableFuture<Void>();
+    var disk = new CompletableFuture<Void>();
+    try (var broker = new TestBrokerWithoutZooKeeper(dir);
+        var client = new RawKafkaClient(broker.address())) {
+      PartitionHandle partition = replicatedPartition(broker, client);
+      LogSegment segment = partition.view().segments()[1];
+      Await.strictly(
+          () -> CompletableFuture.supplyAsync(segment::closeFiles, partition.lane()).get());
+      // A cache without room calls its executor on the thread that opens the segment.
+      segment.setOpenSegmentCache(
+          new OpenSegmentCache(
+              0,
+              eviction -> {
+                opening.complete(null);
+                disk.join();
+              }));
+
+      int id;
+      try {
+        id = client.send(ApiKey.LIST_OFFSETS, 5, searchFor(7));
+        Await.strictly(opening::isDone);
+        Files.move(segment.path(), dir.resolve("damaged"));
+        partition.view().segments()[0].requestRepair();
+        Await.strictly(() -> partition.view().segments().length == 2);
+      } finally {
+        disk.complete(null);
+      }
+      var response = (ListOffsets.Response) client.receive(ApiKey.LIST_OFFSETS, 5, id);
+      var found = response.topics().get(0).partitions().get(0);
+      assertEquals(-1, found.offset());
+      assertEquals(ErrorCode.NOT_LEADER_OR_FOLLOWER.code(), found.errorCode());
     }
   }
 
@@ -211,6 +244,17 @@ class DamagedSegmentTest {
       assertArrayEquals(sound, Files.readAllBytes(file));
       cluster.awaitFullIsr("t");
     }
+  }
+
+  /** Returns a partition whose records broker 6 has too. */
+  private static PartitionHandle replicatedPartition(
+      TestBrokerWithoutZooKeeper broker, RawKafkaClient client) throws Exception {
+    broker.createTopic("t", 1, List.of(TestBrokerWithoutZooKeeper.BROKER, 6), CONFIG);
+    produce(client, 0, RECORDS, 1);
+    client.sendAndReceive(Fetch.Response.class, ApiKey.FETCH, 12, fetchBy(6, RECORDS));
+    PartitionHandle partition = broker.partition("t", 0);
+    Await.strictly(() -> partition.view().highWatermark() == RECORDS);
+    return partition;
   }
 
   private static void apply(Damage damage, Path segment, int batch) throws IOException {
@@ -289,18 +333,18 @@ class DamagedSegmentTest {
 
   private static ListOffsets.Response.PartitionResponse search(
       RawKafkaClient client, long timestamp) throws IOException {
-    var topic =
-        new ListOffsets.Request.Topic(
-            "t", List.of(new ListOffsets.Request.Partition(0, -1, timestamp, 1)));
     return client
-        .sendAndReceive(
-            ListOffsets.Response.class,
-            ApiKey.LIST_OFFSETS,
-            5,
-            new ListOffsets.Request(-1, (byte) 0, List.of(topic), 1000))
+        .sendAndReceive(ListOffsets.Response.class, ApiKey.LIST_OFFSETS, 5, searchFor(timestamp))
         .topics()
         .get(0)
         .partitions()
         .get(0);
+  }
+
+  private static ListOffsets.Request searchFor(long timestamp) {
+    var topic =
+        new ListOffsets.Request.Topic(
+            "t", List.of(new ListOffsets.Request.Partition(0, -1, timestamp, 1)));
+    return new ListOffsets.Request(-1, (byte) 0, List.of(topic), 1000);
   }
 }
