@@ -143,8 +143,16 @@ public record SingleBroker(
       return startApache(
           ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm, jvm, Runnable::run);
     }
-    int zooKeeperPort = FreePorts.free();
-    int kafkaPort = FreePorts.free();
+    return castellan(directory, FreePorts.free(), FreePorts.free(), brokerLines, jvm);
+  }
+
+  /** Starts Castellan on the given ports. */
+  public static SingleBroker castellan(
+      Path directory,
+      int zooKeeperPort,
+      int kafkaPort,
+      List<String> brokerLines,
+      List<String> jvm) {
     TestServer process =
         CastellanLauncher.combined(directory, zooKeeperPort, kafkaPort, brokerLines, jvm);
     return new SingleBroker(process, process, zooKeeperPort, kafkaPort, process.startTime());

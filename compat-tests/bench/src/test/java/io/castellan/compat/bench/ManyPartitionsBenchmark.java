@@ -3,6 +3,7 @@ package io.castellan.compat.bench;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.castellan.compat.harness.SingleBroker;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -76,7 +77,18 @@ final class ManyPartitionsBenchmark {
     return new BenchmarkResult(
         "restart after kill -9, " + GIB + " GiB, s " + (older < newer ? "[3.4.1]" : "[4.4.0]"),
         Math.min(older, newer),
-        restartSeconds("castellan", BenchmarkMain::startCastellan));
+        restartSeconds("castellan", restartableCastellan(List.of())));
+  }
+
+  /**
+   * Returns a start that uses the same ports each time. With another address, a killed broker
+   * counts as a copy, and waits for its old session to expire.
+   */
+  static Function<Path, SingleBroker> restartableCastellan(List<String> brokerLines) {
+    int zooKeeperPort = FreePorts.free();
+    int kafkaPort = FreePorts.free();
+    return directory ->
+        SingleBroker.castellan(directory, zooKeeperPort, kafkaPort, brokerLines, List.of());
   }
 
   private double restartSeconds(String name, Function<Path, SingleBroker> start) {

@@ -50,8 +50,7 @@ final class OffsetLoadingBenchmark {
             String.format(Locale.ROOT, "loading %,d commits after kill -9, s", COMMITS),
             loadSecondsAfterKill("apache", OffsetLoadingBenchmark::startApache),
             loadSecondsAfterKill(
-                "castellan",
-                directory -> SingleBroker.castellan(directory, CLEANER_DISABLED, List.of()))));
+                "castellan", ManyPartitionsBenchmark.restartableCastellan(CLEANER_DISABLED))));
   }
 
   private static SingleBroker startApache(Path directory) {
