@@ -27,13 +27,17 @@ import java.util.stream.Stream;
 
 /**
  * Measures the response time of every console page and JSON route on a server with 10,000
- * partitions, 1,000 groups and a million znodes.
+ * partitions, 1,000 groups, 1,000 subjects and a million znodes.
  */
 final class WebConsolePageBenchmark {
   private static final int REQUESTS = 5;
+  private static final int SUBJECTS = 1_000;
   private static final int WARM_UP_REQUESTS = 60;
   private static final int WARM_UP_BODY_BYTES = 2 << 20;
   private static final String API = "/api/v1";
+
+  /** The server runs in ZooKeeper mode, for the sake of the znodes' pages. */
+  private static final String KRAFT_ONLY = "/brokers/quorum";
 
   /** The default of {@code castellan.console.history.interval.ms}. */
   private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(30);
@@ -71,6 +75,11 @@ final class WebConsolePageBenchmark {
           "/brokers/configs",
           "/brokers/reassignments",
           "/brokers/reassignments/plan",
+          "/schemas",
+          "/schemas?search=99",
+          "/schemas/ids/1",
+          "/schemas/subjects/subject-1",
+          "/schemas/subjects/subject-1/diff",
           "/access/users",
           "/access/quotas",
           "/zookeeper/data?path=/wide",
@@ -97,6 +106,7 @@ final class WebConsolePageBenchmark {
           "/topics/wide/messages/new",
           API + "/topics/wide/messages/export/jsonl",
           API + "/topics/wide/messages/export/csv",
+          "/schemas/subjects/subject-1/check",
           "/access",
           API + "/access/acls",
           "/zookeeper",
@@ -124,6 +134,7 @@ final class WebConsolePageBenchmark {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final int port = FreePorts.free();
+  private final int registryPort = FreePorts.free();
 
   WebConsolePageBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
@@ -133,6 +144,7 @@ final class WebConsolePageBenchmark {
     List<String> config =
         List.of(
             "castellan.console.listener=127.0.0.1:" + port,
+            "castellan.schema.registry.listener=127.0.0.1:" + registryPort,
             "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
             "super.users=User:ANONYMOUS");
     try (TempServerDirectories workspace = new TempServerDirectories("bench-console");
@@ -144,6 +156,7 @@ final class WebConsolePageBenchmark {
       long sampledNanos = System.nanoTime() + SAMPLE_INTERVAL.toNanos();
       BenchmarkLoadGenerator.run(
           zooKeeper, WebConsoleBenchmarkZnodeCreator.class, servers.connect());
+      registerSchemas();
       warmUpHttpClient();
       // Wait for a history sample of all groups. Polling the console instead would warm it up.
       BenchmarkMain.sleepUntil(sampledNanos);
@@ -162,6 +175,20 @@ final class WebConsolePageBenchmark {
       servers.kafka().kill(); // A clean shutdown with many partitions is slow.
       if (!failed.isEmpty()) {
         throw new IllegalStateException("These console requests failed: " + failed);
+      }
+    }
+  }
+
+  /** Gives each subject two versions. */
+  private void registerSchemas() {
+    for (int i = 0; i < SUBJECTS; i++) {
+      for (String type : List.of("int", "long")) {
+        String body = "{\"schema\":\"\\\"" + type + "\\\"\"}";
+        var request =
+            request(registryPort, "/subjects/subject-" + i + "/versions")
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(body));
+        String unused = successfulBody(send(request.build()));
       }
     }
   }
@@ -231,7 +258,8 @@ final class WebConsolePageBenchmark {
             .results()
             .map(route -> route.group(1))
             .toList();
-    List<String> missing = routes.stream().filter(route -> !isMeasured(route)).toList();
+    List<String> missing =
+        routes.stream().filter(route -> !route.equals(KRAFT_ONLY) && !isMeasured(route)).toList();
     if (routes.isEmpty() || !missing.isEmpty()) {
       throw new IllegalStateException(
           "Of the console's " + routes.size() + " GET routes, these are not measured: " + missing);
@@ -248,21 +276,27 @@ final class WebConsolePageBenchmark {
     String body = new String(response.body(), StandardCharsets.UTF_8);
     if (response.statusCode() != 200 || body.contains("\"warnings\":[\"")) {
       throw new IllegalStateException(
-          "GET " + response.uri() + " failed with status " + response.statusCode() + ": " + body);
+          response.request() + " failed with status " + response.statusCode() + ": " + body);
     }
     return body;
   }
 
   private HttpResponse<byte[]> get(int serverPort, String path) {
+    return send(request(serverPort, path).build());
+  }
+
+  private static HttpRequest.Builder request(int serverPort, String path) {
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + serverPort + path));
+  }
+
+  private HttpResponse<byte[]> send(HttpRequest request) {
     try {
-      return http.send(
-          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + serverPort + path)).build(),
-          HttpResponse.BodyHandlers.ofByteArray());
+      return http.send(request, HttpResponse.BodyHandlers.ofByteArray());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted while requesting " + path, e);
+      throw new IllegalStateException("Interrupted while requesting " + request, e);
     }
   }
 }
