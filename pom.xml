@@ -953,8 +953,6 @@
     <profile>
       <id>ci</id>
       <properties>
-        <!-- More than two cores need, because the slow tests often wait for timers or for their turn. -->
-        <forkCount>3</forkCount>
         <error-prone.arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir -Xep:FutureReturnValueIgnored:OFF -Xep:SameNameButDifferent:OFF -Xep:MissingSummary:OFF -Xep:InlineFormatString:OFF -Xep:ArrayRecordComponent:OFF</error-prone.arg>
         <compat.tests>*Test</compat.tests>
         <excludedGroups/>
