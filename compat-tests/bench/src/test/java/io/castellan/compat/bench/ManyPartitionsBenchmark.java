@@ -81,8 +81,8 @@ final class ManyPartitionsBenchmark {
   }
 
   /**
-   * Returns a start that uses the same ports each time. With another address, a killed broker
-   * counts as a copy, and waits for its old session to expire.
+   * Returns a function that starts Castellan on the same ports each time. A killed broker that
+   * restarts with another address waits for its old ZooKeeper session to expire.
    */
   static Function<Path, SingleBroker> restartableCastellan(List<String> brokerLines) {
     int zooKeeperPort = FreePorts.free();

@@ -36,7 +36,7 @@ final class WebConsolePageBenchmark {
   private static final int WARM_UP_BODY_BYTES = 2 << 20;
   private static final String API = "/api/v1";
 
-  /** The server runs in ZooKeeper mode, for the sake of the znodes' pages. */
+  /** Not measured, because the server runs in ZooKeeper mode. */
   private static final String KRAFT_ONLY = "/brokers/quorum";
 
   /** The default of {@code castellan.console.history.interval.ms}. */
