@@ -33,71 +33,73 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <netty.version>4.2.22.Final</netty.version>
     <jctools.version>4.0.7</jctools.version>
     <!-- 1.6 rejects frames that Apache Kafka accepts and logs may hold: pre-1.0 formats and empty compressed blocks. -->
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
-    <snappy-java.version>1.1.10.12</snappy-java.version>
-    <lz4-java.version>1.16.0</lz4-java.version>
+    <snappy-java.version>1.1.10.13</snappy-java.version>
+    <lz4-java.version>1.17.1</lz4-java.version>
     <mapdb.version>3.1.0</mapdb.version>
-    <mapdb.eclipse-collections.version>10.4.0</mapdb.eclipse-collections.version>
+    <mapdb.eclipse-collections.version>13.0.0</mapdb.eclipse-collections.version>
     <mapdb.guava.version>33.8.0-jre</mapdb.guava.version>
     <mapdb.elsa.version>3.0.0-M5</mapdb.elsa.version>
     <!-- For MapDB and Wire. -->
-    <kotlin.version>2.2.20</kotlin.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <avro.version>1.12.2</avro.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <wire.version>7.2.2</wire.version>
-    <okio.version>3.18.2</okio.version>
+    <okio.version>3.19.0</okio.version>
+    <!-- Version 3 needs Jackson 3, which would be shipped beside the Jackson 2 of Avro and Log4j. -->
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <cel.version>0.15.0</cel.version>
-    <aws-sdk.version>2.61.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <httpcore.version>5.4.3</httpcore.version>
     <jose4j.version>0.9.7</jose4j.version>
-    <json-path.version>2.10.0</json-path.version>
-    <re2j.version>1.8</re2j.version>
+    <json-path.version>3.0.0</json-path.version>
+    <re2j.version>1.9</re2j.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.5.38</logback.version>
-    <reload4j.version>1.2.26</reload4j.version>
-    <log4j.version>2.25.5</log4j.version>
+    <logback.version>1.6.10</logback.version>
+    <reload4j.version>1.2.27</reload4j.version>
+    <log4j.version>2.26.1</log4j.version>
     <disruptor.version>4.0.0</disruptor.version>
-    <jackson.version>2.21.9</jackson.version>
-    <jackson-annotations.version>2.21</jackson-annotations.version>
+    <jackson.version>2.23.1</jackson.version>
+    <jackson-annotations.version>2.23</jackson-annotations.version>
     <jte.version>3.2.5</jte.version>
-    <htmx.version>2.0.10</htmx.version>
+    <htmx.version>2.0.11</htmx.version>
     <uplot.version>1.6.30</uplot.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <jakarta.mail.version>2.1.5</jakarta.mail.version>
     <jakarta.activation.version>2.1.4</jakarta.activation.version>
-    <subethasmtp.version>7.2.0</subethasmtp.version>
-    <selenium.version>4.53.0</selenium.version>
-    <jspecify.version>1.0.0</jspecify.version>
-    <snakeyaml.version>2.5</snakeyaml.version>
+    <subethasmtp.version>7.2.2</subethasmtp.version>
+    <selenium.version>4.55.0</selenium.version>
+    <jspecify.version>1.0.1</jspecify.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <mima.version>2.4.48</mima.version>
+    <!-- The releases that MIMA is built on. -->
     <mima.maven.version>3.9.16</mima.maven.version>
     <mima.plexus-utils.version>3.6.1</mima.plexus-utils.version>
-    <junit.version>6.0.1</junit.version>
-    <archunit.version>1.4.1</archunit.version>
+    <junit.version>6.1.3</junit.version>
+    <archunit.version>1.5.1</archunit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <jazzer.version>0.30.0</jazzer.version>
-    <error-prone.version>2.42.0</error-prone.version>
-    <nullaway.version>0.12.12</nullaway.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <!-- The Apache releases that tests compare with. 3.9.2 has the protocol versions that 4.0 dropped; 4.4.0 has the newest. -->
     <apache.kafka.version>4.4.0</apache.kafka.version>
     <apache.kafka.old.version>3.9.2</apache.kafka.old.version>
-    <rabbitmq.client.version>5.38.0</rabbitmq.client.version>
-    <spring.amqp.version>4.1.3</spring.amqp.version>
-    <kerby.version>2.1.0</kerby.version>
+    <rabbitmq.client.version>5.39.0</rabbitmq.client.version>
+    <spring.amqp.version>4.2.1</spring.amqp.version>
+    <kerby.version>2.1.2</kerby.version>
     <curator.version>5.9.0</curator.version>
-    <apache.zookeeper.version>3.9.5</apache.zookeeper.version>
+    <apache.zookeeper.version>3.10.0</apache.zookeeper.version>
     <!-- The classes of compat-tests that run without a profile. -->
     <compat.tests>ZkCliTest,HangingTransactionToolTest,TransactionErrorsParityTest,**/amqp/*ScenariosTest</compat.tests>
     <!-- Tests tagged "slow" take several seconds each. Most start further JVMs or wait for real timeouts. -->
     <excludedGroups>slow</excludedGroups>
     <!-- The leak detector tracks every buffer, but records only where it was allocated: a stack trace for each use is slow. -->
-    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0</surefire.argLine>
+    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</surefire.argLine>
     <!-- Options that depend on the machine; see the profile huge-pages. -->
     <surefire.hostArgs/>
     <!-- The number of test JVMs. -->
@@ -568,7 +570,7 @@
       <dependency>
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-observation</artifactId>
-        <version>1.17.3</version>
+        <version>1.18.1</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.paho</groupId>
@@ -585,7 +587,7 @@
       <dependency>
         <groupId>io.projectreactor.netty</groupId>
         <artifactId>reactor-netty-core</artifactId>
-        <version>1.3.10</version>
+        <version>1.4.1</version>
         <scope>test</scope>
       </dependency>
       <!-- Apache Kafka's codecs and schemas, as the reference in tests. -->
@@ -704,7 +706,7 @@
       <dependency>
         <groupId>org.pcollections</groupId>
         <artifactId>pcollections</artifactId>
-        <version>4.0.2</version>
+        <version>5.0.0</version>
         <scope>test</scope>
       </dependency>
       <dependency>
@@ -823,14 +825,14 @@
       <dependency>
         <groupId>io.dropwizard.metrics</groupId>
         <artifactId>metrics-core</artifactId>
-        <version>4.1.12.1</version>
+        <version>4.2.40</version>
         <scope>test</scope>
       </dependency>
       <!-- The argument parser of Apache ZooKeeper's SnapshotComparer, which a test runs. -->
       <dependency>
         <groupId>commons-cli</groupId>
         <artifactId>commons-cli</artifactId>
-        <version>1.5.0</version>
+        <version>1.11.0</version>
         <scope>test</scope>
       </dependency>
     </dependencies>
@@ -845,27 +847,27 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <systemPropertyVariables>
               <!-- Embedded brokers get several event loops, so that races also show on small machines. -->
@@ -885,7 +887,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
@@ -900,16 +902,20 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>2.46.1</version>
+          <version>3.12.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.6.2</version>
+          <version>3.8.0</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-assembly-plugin</artifactId>
+          <version>3.8.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -925,10 +931,10 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <dependencyConvergence/>
                 <bannedDependencies>
@@ -992,7 +998,7 @@
                   <include>src/**/*.java</include>
                 </includes>
                 <googleJavaFormat>
-                  <version>1.28.0</version>
+                  <version>2.0.0</version>
                 </googleJavaFormat>
               </java>
             </configuration>

@@ -112,7 +112,6 @@
               <goal>copy</goal>
             </goals>
             <configuration>
-              <silent>true</silent>
               <stripVersion>true</stripVersion>
               <outputDirectory>${project.build.directory}/apache-old</outputDirectory>
               <artifactItems>

@@ -76,6 +76,7 @@ run_maven() {
 copy_build() {
   mkdir -p "$1/lib" && cp "$castellan_target"/lib/*.jar "$1/lib/" || return 1
   [ ! -d "$castellan_target/resolver-lib" ] || cp -R "$castellan_target/resolver-lib" "$1/lib/resolver" || return 1
+  [ ! -f "$castellan_target/castellan-agent.jar" ] || cp "$castellan_target/castellan-agent.jar" "$1/" || return 1
   cp "$castellan_target/castellan-server.jar" "$1/" || return 1
   write_version "$1"
 }

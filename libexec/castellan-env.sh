@@ -46,7 +46,7 @@ use_utf8_locale() {
   fi
 }
 
-# Sets JAVA, java_major, java_update and java_id (which names the class archive: an archive fits one build of Java only).
+# Sets JAVA, java_major and java_id (which names the class archive: an archive fits one build of Java only).
 find_java() {
   if [ -n "${JAVA_HOME:-}" ]; then
     JAVA=$JAVA_HOME/bin/java
@@ -54,7 +54,7 @@ find_java() {
     JAVA=$(command -v java || true)
   fi
   if [ ! -x "$JAVA" ]; then
-    say "cannot find ${JAVA:-java on the PATH}. Install Java 17 or later, and set JAVA_HOME to its directory"
+    say "cannot find ${JAVA:-java on the PATH}. Install Java 25 or later, and set JAVA_HOME to its directory"
     exit 1
   fi
   case $JAVA in /*) ;; *) JAVA=$PWD/$JAVA ;; esac
@@ -75,12 +75,10 @@ find_java() {
   version=${version//\"/}
   runtime=${runtime//\"/}
   java_major=${version%%[!0-9]*}
-  java_update=0
-  [[ ! $version =~ ^[0-9]+\.[0-9]+\.([0-9]+) ]] || java_update=${BASH_REMATCH[1]}
   java_id=${runtime:-$version}
   java_id=${java_id//[!0-9A-Za-z.]/_}
-  if [ -z "$java_major" ] || [ "$java_major" -lt 17 ]; then
-    say "$JAVA is Java ${version:-of an unknown version}, but Castellan requires 17 or later. Set JAVA_HOME to a newer JDK"
+  if [ -z "$java_major" ] || [ "$java_major" -lt 25 ]; then
+    say "$JAVA is Java ${version:-of an unknown version}, but Castellan requires 25 or later. Set JAVA_HOME to a newer JDK"
     exit 1
   fi
 }
@@ -117,7 +115,6 @@ load_checkout() {
 # change to the module graph it rejects the cache and then shares no classes at all, and with an option of class data sharing it does
 # not start. The class data archive has neither problem. An argument file may contain any of those options.
 aot_cache_suits() {
-  [ "$java_major" -ge 25 ] || return 1
   case $1 in
     *" -javaagent"* | *" -agent"* | *" -Xrun"* | *" -Dcom.sun.management"* | *" -XX:StartFlightRecording"* | *" -XX:FlightRecorder"*) return 1 ;;
     *" --"* | *" -Xbootclasspath"* | *" -Djava.system.class.loader"*) return 1 ;;
@@ -162,13 +159,10 @@ ensure_built() {
     archive_flags+=("-Dcastellan.archiver.dir=$CASTELLAN_HOME/libexec" "-Dcastellan.archiver.kinds=$missing_archives")
 }
 
-# Creates the archives that this Java can use, and waits for them. From Java 25 on, the class data archive is for a server with an
-# agent or JMX.
+# Creates both archives, and waits for them. The class data archive is for a server with an agent or JMX.
 create_archives() (
-  local kinds=(jsa)
-  ! aot_cache_suits "" || kinds+=(aot)
   [ -z "${JAVA_HOME:-}" ] || export JAVA_HOME=${JAVA%/bin/java}
-  cd "$CASTELLAN_HOME/libexec" && exec "$BASH" class-archiver.sh "${kinds[@]}"
+  cd "$CASTELLAN_HOME/libexec" && exec "$BASH" class-archiver.sh jsa aot
 )
 
 # ---- The flags of the server -----------------------------------------------------------------------------------------
@@ -223,18 +217,12 @@ server_flags() {
   printf '%s ' -Dio.netty.trackPinnedMemory=false # all threads would count each buffer in one place, and nobody reads it
   printf '%s ' -Dio.netty.jfr.enabled=false # registering Netty's buffer events would load Flight Recorder at every start
   printf '%s ' -Djdk.tls.server.disableExtensions=server_name # the JDK fails a handshake whose SNI has an underscore
-  if [ "$java_major" -lt 25 ]; then # obsolete from 25 on
-    optional -XX:PerfDataSamplingInterval=1000 # what jstat reads; twenty wake-ups a second otherwise, with nothing to do
-  fi
   optional -Xlog:disable # the JVM's own log, which would tell of an archive that does not fit
   printf '%s ' "-Dcastellan.version=$castellan_version" # for the log, for monitors, and for whoever looks at the process table
-  # What the compilers have used goes back to the system, a tenth of a broker at rest; in those releases that know the option.
-  if ((java_major >= 23 || (java_major == 21 && java_update >= 3) || (java_major == 17 && java_update >= 12))); then
-    optional -XX:TrimNativeHeapInterval=5000
-  fi
-  if [ "$java_major" -ge 24 ]; then # Netty loads its native transport and reaches off-heap memory; newer JVMs warn of both
-    optional --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
-  fi
+  # What the compilers have used goes back to the system, a tenth of a broker at rest.
+  optional -XX:TrimNativeHeapInterval=5000
+  # Netty loads its native transport and reaches off-heap memory, and the JVM would warn of both.
+  optional --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
 }
 
 # parse_mib SIZE: sets mib to a size in the JVM's notation, such as 2g, or to nothing if it is not one.

@@ -45,7 +45,7 @@ image_usable_options() {
       -XX:[+-]UseConcMarkSweepGC | -XX:[+-]UseParNewGC | -XX:*CMS* | -XX:*PermSize=* | -XX:[+-]AggressiveOpts | \
         -XX:[+-]UseCGroupMemoryLimitForHeap | -XX:[+-]PrintGC*Stamps | -XX:[+-]PrintGCApplication* | -XX:[+-]PrintGCCause | \
         -XX:[+-]PrintTenuringDistribution | -XX:[+-]PrintHeapAtGC | -XX:*GCLogFile*)
-        say "$word is ignored, because Java 17 no longer has it"
+        say "$word is ignored, because Java no longer has it"
         continue
         ;;
       -javaagent:/*) # A relative path is left to the JVM, whose working directory may be another.

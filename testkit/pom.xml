@@ -85,7 +85,7 @@
         <!-- Builds example/ as a user's project, with a local repository of its own under target/. -->
         <plugin>
           <artifactId>maven-invoker-plugin</artifactId>
-          <version>3.9.1</version>
+          <version>3.11.0</version>
           <configuration>
             <projectsDirectory>example</projectsDirectory>
             <pomIncludes>
@@ -118,7 +118,6 @@
       </plugin>
       <plugin>
         <artifactId>maven-assembly-plugin</artifactId>
-        <version>3.7.1</version>
         <executions>
           <execution>
             <id>jar</id>
@@ -146,7 +145,7 @@
       <!-- Tests the packaged jar without the server on the class path, and with the SLF4J 1.7 that kafka-clients brings. -->
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <executions>
           <execution>
             <goals>
@@ -220,7 +219,7 @@
                     <goal>test</goal>
                   </goals>
                   <properties>
-                    <spring-boot.version>3.5.16</spring-boot.version>
+                    <spring-boot.version>4.2.1</spring-boot.version>
                   </properties>
                 </configuration>
               </execution>

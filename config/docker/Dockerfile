@@ -5,17 +5,18 @@
 # With --target zookeeper, it replaces the official ZooKeeper image.
 # With --target strimzi, it has the user of Strimzi's Kafka image.
 
-# Debian or Ubuntu images. Java and Maven are installed unless the image already has them.
-ARG BASE_IMAGE=docker.io/library/debian:bookworm-slim
-ARG BUILD_IMAGE=${BASE_IMAGE}
-
-FROM ${BUILD_IMAGE} AS build
-# With PREBUILT=true, the release archive in server/target is used instead of building one.
+# A Debian or Ubuntu image. Java is installed unless it already has it.
+ARG BASE_IMAGE=docker.io/library/debian:trixie-slim
+# An image with JDK 25 and Maven 3.10.
+ARG BUILD_IMAGE=docker.io/library/maven:3.10-eclipse-temurin-25
+# With PREBUILT=true, the release archive in server/target is used instead of building one, and BUILD_IMAGE is not needed.
 ARG PREBUILT=false
-RUN [ "$PREBUILT" = true ] || command -v mvn || { \
-      apt-get update && \
-      DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends default-jdk-headless maven && \
-      rm -rf /var/lib/apt/lists/*; }
+
+FROM ${BUILD_IMAGE} AS prebuilt-false
+FROM ${BASE_IMAGE} AS prebuilt-true
+
+FROM prebuilt-${PREBUILT} AS build
+ARG PREBUILT
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/root/.m2/repository --mount=type=secret,id=maven-settings,target=/root/.m2/settings.xml \
@@ -51,7 +52,7 @@ VOLUME /var/lib/castellan
 EXPOSE 2181 9092
 
 FROM system AS installed
-RUN command -v java || sh /usr/src/castellan/add-packages.sh default-jre-headless
+RUN command -v java || sh /usr/src/castellan/add-packages.sh openjdk-25-jre-headless
 COPY --from=build /archive /opt/castellan
 RUN /opt/castellan/bin/castellan version
 RUN --mount=type=secret,id=maven-settings,target=/root/.m2/settings.xml \

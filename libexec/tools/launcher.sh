@@ -158,11 +158,18 @@ ensure_release() {
 
 # start_command: begins java_command with the options that every tool gets. Later options override them.
 start_command() {
-  java_command=("$JAVA" -Djava.awt.headless=true)
-  if [ "$java_major" -ge 24 ]; then # the compression libraries, Netty and JLine would otherwise cause warnings
-    java_command+=(--enable-native-access=ALL-UNNAMED)
-    [ "$java_major" -gt "$newest_known_java" ] || java_command+=(--sun-misc-unsafe-memory-access=allow)
-  fi
+  # The compression libraries, Netty and JLine would otherwise cause warnings.
+  java_command=("$JAVA" -Djava.awt.headless=true --enable-native-access=ALL-UNNAMED)
+  [ "$java_major" -gt "$newest_known_java" ] || java_command+=(--sun-misc-unsafe-memory-access=allow)
+}
+
+# The clients of these releases cannot log in with SASL on today's Java; see SubjectAgent.java.
+add_agent() {
+  [[ $release == kafka-[12].* ]] || return 0
+  find_build >&2 </dev/null
+  local agent=${castellan_jar%/*}/castellan-agent.jar
+  # The JVM takes what follows an equals sign for the agent's options.
+  [[ ! -f $agent || $agent == *=* ]] || java_command+=("-javaagent:$agent")
 }
 
 # add_options TEXT: adds the words of TEXT to java_command. Like Apache's scripts, it splits at white space and ignores quotes.
@@ -223,6 +230,7 @@ is_service() {
 kafka_command() {
   local jmx=${KAFKA_JMX_OPTS:-} fit_flags=""
   start_command
+  add_agent
   [ -n "${KAFKA_HEAP_OPTS:-}" ] || is_service ||
     fit_tool "$heap" "${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_OPTS:-} ${CASTELLAN_TOOL_OPTS:-} ${2:-}"
   add_options "${KAFKA_HEAP_OPTS:--Xmx$heap} $fit_flags ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_GC_LOG_OPTS:-}"

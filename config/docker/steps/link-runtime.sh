@@ -3,16 +3,14 @@
 set -eu
 mkdir -p "$1/bin" "$1/lib"
 ! command -v java || exit 0
-sh "${0%/*}/add-packages.sh" default-jdk-headless
+sh "${0%/*}/add-packages.sh" openjdk-25-jdk-headless
 runtime=$1/lib/java
 
 # Beside Java SE: TLS and logins; JMX, Flight Recorder and the HTTP server of metrics agents; and what the libraries use.
-modules=java.se,jdk.crypto.ec,jdk.crypto.cryptoki,jdk.security.auth,jdk.security.jgss,jdk.naming.dns
+modules=java.se,jdk.crypto.cryptoki,jdk.security.auth,jdk.security.jgss,jdk.naming.dns
 modules=$modules,jdk.management,jdk.management.agent,jdk.management.jfr,jdk.naming.rmi,jdk.httpserver
 modules=$modules,jdk.charsets,jdk.net,jdk.unsupported,jdk.zipfs
-# Up to Java 21, RandomGenerator's algorithms are a module of their own.
-if java --list-modules | grep -q '^jdk\.random@'; then modules=$modules,jdk.random; fi
-jlink --add-modules "$modules" --compress 2 --no-header-files --no-man-pages --output "$runtime"
+jlink --add-modules "$modules" --compress zip-6 --no-header-files --no-man-pages --output "$runtime"
 
 cp --remove-destination /etc/ssl/certs/java/cacerts "$runtime/lib/security/cacerts"
 "$runtime/bin/java" -Xshare:dump # Castellan's class data archive builds on the JDK's.

@@ -115,6 +115,11 @@
       <outputDirectory>lib</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
+    <file>
+      <source>${project.build.directory}/castellan-agent.jar</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
     <!-- ZooKeeper's units put lib/* on the class path, and Kafka's libs/*. -->
     <file>
       <source>${dist.directory}/castellan-entry-points.jar</source>

@@ -20,9 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the command-line tools of one Apache release, one at a time, in a shared JVM.
  *
- * <p>The JVM starts on the first run and restarts after a run that hangs. It uses a security
- * manager to survive a tool's call to {@code System.exit}, so it needs a JDK that still has one,
- * such as JDK 17.
+ * <p>The JVM starts on the first run and restarts after a run that hangs. {@link ExitAgent}
+ * lets it survive a tool's call to {@code System.exit}.
  */
 public final class ApacheCliToolRunner implements AutoCloseable {
   private static final Duration TOOL_TIMEOUT = Await.scaledTimeout(60);
@@ -195,10 +194,11 @@ public final class ApacheCliToolRunner implements AutoCloseable {
               // All runs share one log4j, which must outlive each of them.
               "-Dlog4j2.shutdownHookEnabled=false",
               "-Dlog4j2.contextSelector=org.apache.logging.log4j.core.selector.BasicContextSelector",
-              "-Djava.security.manager=allow",
               "--add-opens=java.base/java.lang=ALL-UNNAMED"));
       flags.addAll(release.jvmFlags("ERROR"));
+      flags.addAll(release.saslFlags());
       try {
+        flags.add(ExitAgent.option());
         Path log = Files.createTempFile("castellan-tools-" + release.id() + "-", ".log");
         List<String> command =
             JavaCommandBuilder.command(

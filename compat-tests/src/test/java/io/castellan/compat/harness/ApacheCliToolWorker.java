@@ -9,7 +9,6 @@ import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.security.Permission;
 import java.security.Provider;
 import java.security.Security;
 import java.util.ArrayList;
@@ -59,7 +58,6 @@ final class ApacheCliToolWorker {
     URL[] jars = urls(args[0]);
     boolean sharedClassLoader = Boolean.getBoolean(SHARED_CLASS_LOADER);
     PrintStream out = CliToolOutputRouter.install(System.err);
-    trapExit();
     Properties properties = (Properties) System.getProperties().clone();
     ClassLoader libraries =
         new URLClassLoader(sharedJars(jars), ClassLoader.getPlatformClassLoader());
@@ -113,26 +111,5 @@ final class ApacheCliToolWorker {
       urls.add(Path.of(element).toUri().toURL());
     }
     return urls.toArray(URL[]::new);
-  }
-
-  // The security manager is deprecated for removal, and is unavailable from JDK 24.
-  @SuppressWarnings("removal")
-  private static void trapExit() {
-    System.setSecurityManager(
-        new SecurityManager() {
-          @Override
-          public void checkExit(int status) {
-            InProcessCliToolInvocation invocation = InProcessCliToolInvocation.current();
-            if (invocation != null) {
-              invocation.exit(status);
-            }
-          }
-
-          @Override
-          public void checkPermission(Permission permission) {}
-
-          @Override
-          public void checkPermission(Permission permission, Object context) {}
-        });
   }
 }

@@ -205,4 +205,11 @@ public enum ApacheRelease {
     }
     return flags;
   }
+
+  /** Returns the JVM options that this release's Kafka clients need to log in with SASL. */
+  public List<String> saslFlags() {
+    return product.matches("kafka|connect|streams") && !isAtLeast(3, 9)
+        ? List.of("-javaagent:" + BinScriptsFixture.agentJar())
+        : List.of();
+  }
 }

@@ -1,5 +1,7 @@
 package io.castellan.compat.harness;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -101,11 +103,23 @@ public final class ApacheServerLauncher {
     return kafka(release, properties, ReadinessProbe.kafka(port), jvmOptions);
   }
 
+  private static boolean usesSasl(Path properties) {
+    try {
+      return Files.readString(properties, ISO_8859_1).contains("SASL");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** Starts a Kafka server in the directory of an existing server.properties. */
   static TestServer kafka(
       ApacheRelease release, Path properties, ReadinessProbe ready, List<String> jvmOptions) {
     List<String> flags = new ArrayList<>(jvmOptions);
     flags.addAll(release.jvmFlags("WARN"));
+    // An agent makes the start slower.
+    if (usesSasl(properties)) {
+      flags.addAll(release.saslFlags());
+    }
     return TestServer.start(
         release.id(),
         JavaCommandBuilder.command(

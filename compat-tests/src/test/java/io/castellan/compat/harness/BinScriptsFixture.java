@@ -52,12 +52,14 @@ public final class BinScriptsFixture {
       writeJar(build.resolve("castellan-server.jar"));
       Files.createSymbolicLink(
           Files.createDirectory(build.resolve("lib")).resolve("resolver"), resolverJars());
+      Files.createSymbolicLink(build.resolve("castellan-agent.jar"), agentJar());
       Files.writeString(build.resolve("version"), BUILD + "\n");
       // Create the marker file that tells the start script not to try building a class data sharing
       // (CDS) archive. The attempt would fail, because the JVM cannot archive classes that are
       // loaded from directories.
       String java = Runtime.version().toString().replaceAll("[^0-9A-Za-z.]", "_");
       Files.createFile(build.resolve("classes-" + java + ".jsa.failed"));
+      Files.createFile(build.resolve("classes-" + java + ".aot.failed"));
       Files.writeString(target.resolve("dist").resolve("current"), BUILD + "\n");
       return new BinScriptsFixture(home);
     } catch (IOException e) {
@@ -83,6 +85,10 @@ public final class BinScriptsFixture {
    */
   public static Path resolverJars() {
     return CastellanLauncher.home().resolve("server/target/resolver-lib");
+  }
+
+  static Path agentJar() {
+    return CastellanLauncher.home().resolve("server/target/castellan-agent.jar");
   }
 
   /** Writes a jar that contains only a manifest with the main class and class path. */

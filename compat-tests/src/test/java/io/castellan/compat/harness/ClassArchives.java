@@ -118,6 +118,7 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
             List.of(
                 JavaCommandBuilder.JAVA,
                 "-Xshare:dump",
+                "--enable-native-access=ALL-UNNAMED", // The JVM compares it with a run's.
                 "-Xmx512m",
                 "-XX:+UseSerialGC",
                 "-XX:SharedClassListFile=" + classes,
@@ -137,8 +138,8 @@ public final class ClassArchives implements BeforeAllCallback, BeforeEachCallbac
     Set<String> merged = new LinkedHashSet<>();
     for (Path list : lists) {
       String text = Files.readString(list, ISO_8859_1);
-      // The last line may be unfinished. Later JDKs add ids that hold only within one list, and the
-      // classes of other loaders.
+      // The last line may be unfinished. The ids hold only within one list, and so do the classes
+      // of other loaders.
       text.substring(0, text.lastIndexOf('\n') + 1)
           .lines()
           .filter(line -> !line.contains(" source: "))

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,7 +106,7 @@ final class InProcessCliToolInvocation {
   /**
    * Simulates {@code System.exit} for the tool. Like the real method, it never returns normally.
    */
-  void exit(int code) {
+  private void exit(int code) {
     synchronized (this) {
       if (exited.getCount() > 0) {
         status = code;
@@ -115,7 +116,7 @@ final class InProcessCliToolInvocation {
     while (!finished) {
       LockSupport.parkNanos(POLL_NANOS);
     }
-    throw new ThreadDeath();
+    throw new Exited();
   }
 
   void captureOutput(boolean error, byte[] bytes, int offset, int length) {
@@ -225,8 +226,13 @@ final class InProcessCliToolInvocation {
     }
   }
 
-  /** The thread group that identifies one tool's threads. */
-  private static final class ToolThreadGroup extends ThreadGroup {
+  /** Ends a thread that has called exit. */
+  private static final class Exited extends Error {
+    private static final long serialVersionUID = 1;
+  }
+
+  /** The thread group that identifies one tool's threads. {@link ExitAgent} gives it their exits. */
+  private static final class ToolThreadGroup extends ThreadGroup implements IntConsumer {
     private final InProcessCliToolInvocation owner;
 
     ToolThreadGroup(InProcessCliToolInvocation owner) {
@@ -235,8 +241,13 @@ final class InProcessCliToolInvocation {
     }
 
     @Override
+    public void accept(int status) {
+      owner.exit(status);
+    }
+
+    @Override
     public void uncaughtException(Thread thread, Throwable e) {
-      if (!owner.finished && !(e instanceof ThreadDeath)) {
+      if (!owner.finished && !(e instanceof Exited)) {
         super.uncaughtException(thread, e);
       }
     }

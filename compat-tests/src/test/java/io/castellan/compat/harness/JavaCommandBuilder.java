@@ -23,6 +23,10 @@ public final class JavaCommandBuilder {
 
   static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
+  /** As in the scripts. Netty and the compression libraries would otherwise cause warnings. */
+  private static final List<String> NO_WARNINGS =
+      List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow");
+
   private JavaCommandBuilder() {}
 
   private static List<String> quickStart() {
@@ -57,6 +61,7 @@ public final class JavaCommandBuilder {
     String entries = own < 0 ? classPath : flags.get(own + 1) + File.pathSeparator + classPath;
     List<String> command = new ArrayList<>();
     command.add(JAVA);
+    command.addAll(NO_WARNINGS);
     command.addAll(flags);
     if (flags.containsAll(LIGHTWEIGHT_OPTIONS)) {
       command.addAll(ClassArchives.flags(entries, mainClass, arguments));

@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.function.ObjIntConsumer;
 
 /**
- * The training run from which the JVM creates a class data archive or, from Java 25 on, an
+ * The training run from which the JVM creates a class data archive or an
  * ahead-of-time cache. It starts ZooKeeper and a broker in an empty directory, sends them the most
  * common requests and stops them again. {@code class-archiver.sh} runs it once per build.
  */

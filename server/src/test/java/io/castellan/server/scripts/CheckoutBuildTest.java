@@ -47,7 +47,7 @@ class CheckoutBuildTest {
     ShellScriptRunner.install(home);
     write(home.resolve("pom.xml"), "");
     write(home.resolve(SOURCE), "a");
-    write(dir.resolve("release"), "JAVA_VERSION=\"17.0.9\"\n");
+    write(dir.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
     writeProgram("java", "#!/bin/sh\necho \"$@\"\n");
     writeProgram("mvn", MAVEN);
   }

@@ -51,7 +51,7 @@ class ClientToolLaunchersTest {
       }
     }
     Files.createDirectories(dir.resolve("java/bin"));
-    Files.writeString(dir.resolve("java/release"), "JAVA_VERSION=\"17.0.9\"\n");
+    Files.writeString(dir.resolve("java/release"), "JAVA_VERSION=\"25.0.1\"\n");
     String echo = "#!/bin/sh\nprintf '%s\\n' \"$@\"\nexit " + TOOL_EXIT_CODE + "\n";
     assertTrue(Files.writeString(dir.resolve("java/bin/java"), echo).toFile().setExecutable(true));
     assertTrue(

@@ -52,9 +52,9 @@ class InstalledShellScriptsTest {
     Path build = home.resolve("server/target/dist/one");
     write(build.resolve("castellan-server.jar"), "");
     write(build.resolve("version"), "1.0-abcdef\n");
-    write(build.resolve("classes-17.0.9.jsa.failed"), "");
+    write(build.resolve("classes-25.0.1.jsa.failed"), "");
     write(build.resolveSibling("current"), "one\n");
-    write(java.resolve("release"), "JAVA_VERSION=\"17.0.9\"\n");
+    write(java.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
     assertTrue(write(java.resolve("bin/java"), JAVA).toFile().setExecutable(true));
   }
 

@@ -75,7 +75,7 @@ final class MockReleaseDirectory implements AutoCloseable {
     write(home.resolve("conf/zoo_sample.cfg"), "");
     write(home.resolve("lib/castellan-server.jar"), "");
     write(home.resolve("lib/version"), "1.2.3\n");
-    write(java.resolve("release"), "JAVA_VERSION=\"17.0.9\"\n");
+    write(java.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
     assertTrue(write(java.resolve("bin/java"), JAVA).toFile().setExecutable(true));
     environment.putAll(
         Map.of(

@@ -41,7 +41,7 @@ class ReleaseScriptFileLocationsTest {
     List<Path> before = files(release.home);
 
     assertEquals(
-        "castellan 1.2.3 (Java 17.0.9)\n", release.succeed("castellan", "--version").out());
+        "castellan 1.2.3 (Java 25.0.1)\n", release.succeed("castellan", "--version").out());
     assertEquals(before, files(release.home));
   }
 

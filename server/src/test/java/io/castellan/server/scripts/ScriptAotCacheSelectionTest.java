@@ -35,7 +35,6 @@ class ScriptAotCacheSelectionTest {
 
   ScriptAotCacheSelectionTest(@TempDir Path dir) throws IOException {
     release = new MockReleaseDirectory(dir);
-    write(release.java.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
   }
 
   @AfterEach
@@ -45,21 +44,17 @@ class ScriptAotCacheSelectionTest {
 
   @ParameterizedTest
   @CsvSource({
-    "17.0.9, castellan run, jsa",
-    "25.0.1, castellan run, 'jsa,aot'",
-    "25.0.1, kafka-server-start.sh server.properties, 'jsa,aot'",
-    "25.0.1, zkServer.sh start-foreground ./zoo.cfg, 'jsa,aot'",
-    "25.0.1, rabbitmq-server, 'jsa,aot'"
+    "castellan run",
+    "kafka-server-start.sh server.properties",
+    "zkServer.sh start-foreground ./zoo.cfg",
+    "rabbitmq-server"
   })
-  void firstStartLeavesTheArchivesToTheServer(String java, String command, String missing)
-      throws Exception {
-    write(release.java.resolve("release"), "JAVA_VERSION=" + java + "\n");
-
+  void firstStartLeavesTheArchivesToTheServer(String command) throws Exception {
     release.succeed(command.replace("./", release.home + "/config/").split(" ", 3));
 
     assertFalse(Files.exists(release.java.resolve("trainer")));
     assertEquals(List.of(), archiveOptions());
-    assertEquals(missing, missingArchives());
+    assertEquals("jsa,aot", missingArchives());
   }
 
   @Test

@@ -76,7 +76,7 @@ class ShellScriptEnvironmentTest {
     write(build().resolve("castellan-server.jar"), "");
     write(build().resolve("version"), "1.0\n");
     write(build().resolveSibling("current"), "one\n");
-    javaVersion("17.0.9");
+    javaVersion("25.0.1");
     assertTrue(write(java.resolve("bin/java"), JAVA).toFile().setExecutable(true));
   }
 
@@ -130,10 +130,6 @@ class ShellScriptEnvironmentTest {
   @Test
   void omitsFlagsThatNewerJavaRejects() throws Exception {
     String[] run = {"castellan", "run", "--zoo-cfg", zooCfg.toString()};
-    javaVersion("25.0.1");
-    succeed(Map.of(), run);
-    assertFalse(arguments().contains("-XX:PerfDataSamplingInterval=1000"));
-
     javaVersion("27");
     write(
         java.resolve("rejected"),
@@ -272,7 +268,7 @@ class ShellScriptEnvironmentTest {
   }
 
   private String archiveFlag() throws IOException {
-    return "-XX:SharedArchiveFile=" + build().toRealPath().resolve("classes-17.0.9.jsa");
+    return "-XX:SharedArchiveFile=" + build().toRealPath().resolve("classes-25.0.1.jsa");
   }
 
   private Path build() {

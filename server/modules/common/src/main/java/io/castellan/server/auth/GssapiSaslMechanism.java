@@ -81,7 +81,7 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
   public SaslServerExchange newExchange() throws SaslException {
     AtomicReference<String> client = new AtomicReference<>("");
     SaslServer server =
-        subject.doAs(
+        subject.call(
             () ->
                 Sasl.createSaslServer(
                     NAME,
@@ -119,7 +119,7 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
     @Override
     public byte @Nullable [] evaluateResponse(byte[] token) throws SaslException {
       try {
-        return subject.doAs(() -> exchange.evaluateResponse(token));
+        return subject.call(() -> exchange.evaluateResponse(token));
       } catch (IllegalArgumentException e) {
         throw new SaslException(e.getMessage(), e);
       }

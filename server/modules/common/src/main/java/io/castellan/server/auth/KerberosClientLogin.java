@@ -63,7 +63,7 @@ public final class KerberosClientLogin implements SaslClientLogin {
     KerberosSubject subject = subject();
     KerberosName server = serverPrincipalForHost.apply(host);
     @Nullable SaslClient client =
-        subject.doAs(
+        subject.call(
             () ->
                 Sasl.createSaslClient(
                     new String[] {NAME},
@@ -92,7 +92,7 @@ public final class KerberosClientLogin implements SaslClientLogin {
       implements ClientExchange {
     @Override
     public byte[] evaluateChallenge(byte[] challenge) throws SaslException {
-      return subject.doAs(() -> delegate.evaluateChallenge(challenge));
+      return subject.call(() -> delegate.evaluateChallenge(challenge));
     }
 
     @Override

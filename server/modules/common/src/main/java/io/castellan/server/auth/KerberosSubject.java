@@ -2,8 +2,8 @@ package io.castellan.server.auth;
 
 import java.io.IOException;
 import java.security.Principal;
-import java.security.PrivilegedActionException;
-import java.security.PrivilegedExceptionAction;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -86,17 +86,15 @@ record KerberosSubject(Subject subject, String principal) {
   }
 
   /** Runs an action that needs the subject's keys or tickets. */
-  // The deprecated Subject.doAs is used because Castellan supports JDK 17, and the replacement,
-  // callAs, requires JDK 18.
-  @SuppressWarnings("removal")
-  <T extends @Nullable Object> T doAs(PrivilegedExceptionAction<T> action) throws SaslException {
+  <T extends @Nullable Object> T call(Callable<T> action) throws SaslException {
     try {
-      return Subject.doAs(subject, action);
-    } catch (PrivilegedActionException e) {
-      if (e.getException() instanceof SaslException sasl) {
-        throw sasl;
-      }
-      throw new SaslException(e.getMessage(), e);
+      return Subject.callAs(subject, action);
+    } catch (CompletionException e) {
+      throw switch (e.getCause()) {
+        case SaslException sasl -> sasl;
+        case RuntimeException unchecked -> throw unchecked;
+        case null, default -> new SaslException(e.getMessage(), e);
+      };
     }
   }
 }

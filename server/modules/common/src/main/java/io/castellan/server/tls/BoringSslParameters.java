@@ -111,7 +111,7 @@ record BoringSslParameters(List<String> protocols, List<String> cipherSuites, Li
   }
 
   /**
-   * Returns the first record that a JDK client engine sends. Java 17 has no other way to tell which
+   * Returns the first record that a JDK client engine sends. Nothing else tells which
    * groups and signature schemes are enabled.
    */
   static ByteBuffer firstRecordOf(SSLEngine client) throws BoringSslUnusableException {

@@ -79,10 +79,9 @@ record CliContext(
     return line.strip();
   }
 
-  @SuppressWarnings("SystemConsoleNull") // It is null without a terminal, on Java 17.
   private @Nullable String readSecretLine() throws IOException {
     Console terminal = System.console();
-    if (terminal == null) {
+    if (terminal == null || !terminal.isTerminal()) {
       return new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine();
     }
     char[] typed = terminal.readPassword("Password: ");

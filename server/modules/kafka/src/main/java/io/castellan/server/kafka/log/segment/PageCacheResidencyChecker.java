@@ -8,7 +8,8 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Asks the kernel whether a byte range of a file is in the page cache, with mincore(2).
  * Thread-safe.
  *
- * <p>Java exposes mincore only as {@link MappedByteBuffer#isLoaded}, so each query maps the range
+ * <p>Java exposes mincore only as {@link MemorySegment#isLoaded}, so each query maps the range
  * and unmaps it before returning. No mapping keeps a deleted file's disk space or counts against
  * {@code vm.max_map_count}. The mapped memory is never accessed, so a query reads nothing from disk
  * and a concurrent truncation cannot raise SIGBUS.
@@ -60,15 +61,9 @@ final class PageCacheResidencyChecker {
     }
   }
 
-  // Java 17 has no public way to unmap a buffer, and Netty's replacement for the deprecated method
-  // frees only the buffers that Netty allocated.
-  @SuppressWarnings("deprecation")
   private static boolean isResident(FileChannel file, long position, long size) throws IOException {
-    MappedByteBuffer mapping = file.map(FileChannel.MapMode.READ_ONLY, position, size);
-    try {
-      return mapping.isLoaded();
-    } finally {
-      PlatformDependent.freeDirectBuffer(mapping);
+    try (Arena arena = Arena.ofConfined()) {
+      return file.map(FileChannel.MapMode.READ_ONLY, position, size, arena).isLoaded();
     }
   }
 
@@ -81,9 +76,7 @@ final class PageCacheResidencyChecker {
    * the user may not write, but segments are always opened for writing.
    */
   static boolean isReliable(Path logDirectory) {
-    if (!PlatformDependent.hasUnsafe() || PlatformDependent.isWindows()) {
-      // Without sun.misc.Unsafe, the memory mappings that mincore queries need could not be
-      // unmapped, and would accumulate until the next garbage collection.
+    if (PlatformDependent.isWindows()) {
       return false;
     }
     try {
